@@ -2,7 +2,6 @@
 import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import type { CompleteSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { OperationUser } from "../../shared/docker-api/operation.js";
-import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service } from "../../shared/model/service.js";
 import type { MonitoringFeature } from "../monitoring/monitoring-feature.js";
 import type { OrchestrationFeature } from "../orchestration/orchestrator/core/orchestration-feature.js";
@@ -33,8 +32,6 @@ export interface ApiFeature
   readonly secretWarnings?: (view: StoreView, name: string) => readonly string[];
   /** Warns of the state of the cluster, in `GET /info`. */
   readonly clusterWarnings?: (view: StoreView) => readonly string[];
-  /** Adds fields to the explanation of a service. */
-  readonly explainService?: (service: Service, context: ApiContext) => Partial<ServiceExplanation>;
 }
 
 /** @param unread the ids of the secrets and configs whose data a dry run does not have */

@@ -7,6 +7,7 @@ import {
   showTaskExplanation,
 } from "../../manager/api/services/core/explain/show-explanation.js";
 import { FEATURES } from "../../manager/features/features.js";
+import { FeatureMemory } from "../../manager/leader/core/feature-memory.js";
 import {
   type ExplainContext,
   explainService,
@@ -30,14 +31,9 @@ export function describePlan(world: World, change: Change): string {
 export function explainServiceOf(world: World, name: string): string {
   const context = explainContextOf(world);
   const explained = explainService(context, world.service(name));
+  const state = { view: world.view, atMs: context.time.atMs, memory: new FeatureMemory() };
   return inOneBlock(
-    serviceExplanationPage(
-      showServiceExplanation(world.view, explained, FROM_LEADER, {
-        ...context.time,
-        features: FEATURES,
-      }),
-      [],
-    ),
+    serviceExplanationPage(showServiceExplanation(state, explained, FROM_LEADER, FEATURES), []),
   );
 }
 

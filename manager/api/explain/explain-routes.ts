@@ -62,12 +62,14 @@ export const explainRoutes: readonly Route[] = [
     handle: async (request, context) => {
       return await explainOnLeader(request, context, (view, input, from) => {
         const service = findService(view, pathId(request));
-        const { features } = context;
-        const explained = explainService(input, service);
-        const shown = showServiceExplanation(view, explained, from, { ...input.time, features });
-        for (const feature of features)
-          Object.assign(shown, feature.explainService?.(service, context));
-        return shown;
+        const { memory } = context.host.manager();
+        const state = { view, atMs: input.time.atMs, memory };
+        return showServiceExplanation(
+          state,
+          explainService(input, service),
+          from,
+          context.features,
+        );
       });
     },
   }),

@@ -26,8 +26,8 @@ export const autoscaling: Feature = {
   ],
   requestWarnings: (_view, request) => scaleWarnings(request),
   stackFileWarnings: outOfBoundsWarnings,
-  explainService(service, { host }) {
-    const Autoscaling = showAutoscaling(service, measuredLoad(host.manager().memory, service.id));
+  explainService(service, { memory }) {
+    const Autoscaling = showAutoscaling(service, measuredLoad(memory, service.id));
     return Autoscaling === undefined ? {} : { Autoscaling };
   },
 };

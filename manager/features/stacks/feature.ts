@@ -4,10 +4,10 @@ import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { stackPlanRoutes } from "./api/plan-route.js";
 import { releaseRoutes } from "./api/release-routes.js";
-import { DEPLOYMENT_KINDS } from "./deployments/deployments.js";
 import { releaseEvents } from "./monitoring/core/release-events.js";
 import { findUndoneReleases } from "./monitoring/core/undone-releases.js";
 import { findUnfinishedReleases } from "./monitoring/core/unfinished-releases.js";
+import { DEPLOYMENT_KINDS } from "./releases/start-deployment.js";
 
 export const stacks: Feature = {
   routes: [...releaseRoutes, ...stackPlanRoutes],

@@ -34,5 +34,7 @@ export const volumes: Feature = {
   checkServiceChange: checkBackupPolicies,
   releaseFile,
   serviceWarnings: (view, { service }) => backupWarnings(view, service),
-  circumstances: explainVolumes,
+  explainService: (service, { atMs, view }) => ({
+    Circumstances: explainVolumes(view, service, atMs),
+  }),
 };

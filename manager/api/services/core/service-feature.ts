@@ -1,7 +1,9 @@
 /** What a feature adds to the pure decisions about a service. */
+import type { ServiceExplanation } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { Service } from "../../../../shared/model/service.js";
+import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export interface ServiceFeature {
@@ -13,8 +15,11 @@ export interface ServiceFeature {
   readonly requestWarnings?: (view: StoreView, request: AnsweredRequest) => readonly string[];
   /** Warns of a service as a stack's file has it, without any defaults. */
   readonly stackFileWarnings?: (spec: ServiceSpec) => readonly string[];
-  /** Names the facts that the explanation of a service lists as its circumstances. */
-  readonly circumstances?: (view: StoreView, service: Service, atMs: number) => readonly string[];
+  /** Adds to the explanation of a service. Its `Circumstances` join the others. */
+  readonly explainService?: (
+    service: Service,
+    input: ExplanationInput,
+  ) => Partial<ServiceExplanation>;
 }
 
 export interface ChangedService {
@@ -32,4 +37,10 @@ export interface AnsweredRequest {
   readonly replacesSpec?: boolean | undefined;
   /** The number of replicas that the client has chosen, or has read. */
   readonly askedReplicas?: number | undefined;
+}
+
+export interface ExplanationInput {
+  readonly view: StoreView;
+  readonly atMs: number;
+  readonly memory: FeatureMemory;
 }

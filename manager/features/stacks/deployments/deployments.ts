@@ -28,6 +28,7 @@ import type { Transaction } from "../../../store/store-access.js";
 import { ROUTERS } from "../../routes/memory.js";
 import { showRoutes } from "../../routes/show-routes.js";
 import { putPart, readPart } from "../releases/deployment-parts.js";
+import { DEPLOYMENT_KINDS } from "../releases/start-deployment.js";
 import { type Actor, applyAction } from "./apply-action.js";
 import { explainFailure, type NodeAsker, probeUntilAnswered } from "./ask-nodes.js";
 import type {
@@ -44,7 +45,6 @@ import { deriveStages } from "./dry-run.js";
 import { endDeploymentOperation } from "./end-deployment.js";
 import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
 
-export const DEPLOYMENT_KINDS = { deploy: "operator", rollback: "operator" } as const;
 const KINDS = Object.keys(DEPLOYMENT_KINDS);
 
 export interface DeploymentOptions extends NodeAsker {

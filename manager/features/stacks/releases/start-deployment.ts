@@ -13,6 +13,9 @@ import type { Transaction } from "../../../store/store-access.js";
 import { putPart } from "./deployment-parts.js";
 import { beginDeployment, type Deployer, leaseOf } from "./deployments.js";
 
+/** The kinds of operation that begin here, each with the role that may cancel it. */
+export const DEPLOYMENT_KINDS = { deploy: "operator", rollback: "operator" } as const;
+
 /**
  * A repeated call returns the same operation.
  * @throws FailedPreconditionError the caller does not hold the stack's lease

@@ -10,7 +10,7 @@ import type {
 } from "../../../../../shared/docker-api/plan-and-explain.js";
 import { formatTime } from "../../../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
-import { serviceName } from "../../../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { nonZeroExit, type Task, UNHEALTHY } from "../../../../../shared/model/task.js";
 import type { DryRunResult } from "../../../../orchestration/explain/core/dry-run.js";
 import type { ServiceExplanation } from "../../../../orchestration/explain/core/explain-service.js";
@@ -19,21 +19,23 @@ import { signalOf } from "../../../../orchestration/explain/core/last-failure.js
 import { showSteps, showWaiting } from "../../../../orchestration/explain/core/show-steps.js";
 import { taskName } from "../../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import type { ServiceFeature } from "../service-feature.js";
+import type { ExplanationInput, ServiceFeature } from "../service-feature.js";
 import { showSchedule } from "../show/show-schedule.js";
 import { ignoredLabels } from "../warnings/service-warnings.js";
 
 type FromLeader = Pick<ShownService, "FromLeader">;
 
 export function showServiceExplanation(
-  view: StoreView,
+  input: ExplanationInput,
   explained: ServiceExplanation,
   from: FromLeader,
-  { atMs, features }: { readonly atMs: number; readonly features: readonly ServiceFeature[] },
+  features: readonly ServiceFeature[],
 ): ShownService {
+  const { view } = input;
   const { service, dryRun } = explained;
   const template = view.revision(service.id, service.revision)?.template;
   const Schedule = showSchedule(service, () => view.tasksOfService(service.id));
+  const { Circumstances: circumstances = [], ...added } = partOfFeatures(service, input, features);
   return {
     ID: service.id,
     Name: serviceName(service.frame),
@@ -42,11 +44,7 @@ export function showServiceExplanation(
     Revision: service.revision,
     Running: explained.running,
     Tasks: explained.tasks.map(({ task, standing }) => showTask(view, task, standing)),
-    Circumstances: [
-      ...explained.conditions,
-      ...features.flatMap((feature) => feature.circumstances?.(view, service, atMs) ?? []),
-      ...ignoredLabels(service, template),
-    ],
+    Circumstances: [...explained.conditions, ...circumstances, ...ignoredLabels(service, template)],
     Waiting: explained.waiting.map((group) => showWaiting(view, group)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,
@@ -55,7 +53,19 @@ export function showServiceExplanation(
     ...(explained.canaries && { Canaries: explained.canaries }),
     ...(Schedule && { Schedule }),
     ...from,
+    ...added,
   };
+}
+
+function partOfFeatures(
+  service: Service,
+  input: ExplanationInput,
+  features: readonly ServiceFeature[],
+): Partial<ShownService> {
+  const parts = features.map((feature) => feature.explainService?.(service, input) ?? {});
+  const merged: Partial<ShownService> = {};
+  for (const part of parts) Object.assign(merged, part);
+  return { ...merged, Circumstances: parts.flatMap(({ Circumstances = [] }) => Circumstances) };
 }
 
 function showAwaited(
