@@ -9,7 +9,6 @@ import type { ApiHost } from "../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-manager.js";
 import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
-import { API_ROUTES } from "../manager/api-routes.js";
 import { FEATURES } from "../manager/features/features.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
@@ -100,7 +99,6 @@ export class Skepd {
     };
     const apiLogger = logger.child({ part: "api" });
     const api = createApiServer({
-      routes: API_ROUTES,
       features: FEATURES,
       host,
       clock,

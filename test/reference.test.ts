@@ -9,9 +9,10 @@ import type { Flag } from "../cli/flags/flag.js";
 import { commandHelp } from "../cli/help/pages.js";
 import type { Shape } from "../cli/stacks/core/shape.js";
 import { composeFile } from "../cli/stacks/schema/compose-file.js";
+import { apiRoutes } from "../manager/api/api-routes.js";
 import type { Route } from "../manager/api/route.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
-import { API_ROUTES } from "../manager/api-routes.js";
+import { FEATURES } from "../manager/features/features.js";
 import { flagParser } from "../node/config/flags.js";
 import {
   COMPOSE_SECTIONS,
@@ -204,7 +205,7 @@ async function metricsPage(): Promise<string[]> {
 
 function routesByPath(): Route[] {
   const keyOf = ({ name }: Route): string => `${splitRoute(name).path} ${name}`;
-  return API_ROUTES.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  return apiRoutes(FEATURES).toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 function routesPage(): string[] {

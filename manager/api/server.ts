@@ -31,6 +31,7 @@ import type { ApiClient } from "./access/core/api-client.js";
 import type { ApiContext } from "./api-context.js";
 import { ApiFrontend } from "./api-frontend.js";
 import type { ApiHost } from "./api-host.js";
+import { apiRoutes } from "./api-routes.js";
 import { AuditRecorder } from "./audit/audit-recorder.js";
 import { RequestAudit } from "./audit/request-audit.js";
 import { AttachmentHandler } from "./containers/attachment-handler.js";
@@ -44,12 +45,11 @@ import type { ListenAddress } from "./listen.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
 import { countEngineRequest, measureRoutes } from "./request-metrics.js";
-import { type Route, serveRoutes } from "./route.js";
+import { serveRoutes } from "./route.js";
 import { TaskContainerHandler } from "./task-containers/task-container-handler.js";
 import { asBytes, limitUnread } from "./unread-responses.js";
 
 export interface ApiServerOptions {
-  readonly routes: readonly Route[];
   readonly features: ApiContext["features"];
   readonly host: ApiHost;
   readonly clock: Clock;
@@ -89,7 +89,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const engine = new EngineClient(() => host.engineSocket, clock, measurements);
   const closing = new AbortController();
   const context: ApiContext = { ...options, engine, closed: closing.signal };
-  const rules = new RouteRules(options.routes);
+  const routes = apiRoutes(options.features);
+  const rules = new RouteRules(routes);
   const passThrough = new PassThrough(engine, logger);
   const attachments = new AttachmentHandler(context, passThrough);
   const diskUsage = new DiskUsageHandler(context, passThrough);
@@ -100,7 +101,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const app = createApp(context, ({ method, url }) => {
     routeNames.push(...[method].flat().map((name) => `${name} ${url}`));
   });
-  serveRoutes(app, options.routes, context);
+  serveRoutes(app, routes, context);
   measureRoutes(app, measurements, clock);
   const ready = app.ready();
   const own = app.routing.bind(app);

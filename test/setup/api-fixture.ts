@@ -12,7 +12,6 @@ import { Readable } from "node:stream";
 import type { ApiHost, ApiManager, LocalNodeStatus } from "../../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../../manager/api/core/not-a-manager.js";
 import { type ApiServer, createApiServer } from "../../manager/api/server.js";
-import { API_ROUTES } from "../../manager/api-routes.js";
 import { createAuthority } from "../../manager/certificates/ca/authority.js";
 import { Issuer } from "../../manager/certificates/ca/issuer.js";
 import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
@@ -122,7 +121,6 @@ export class ApiFixture {
     const host = this.#host();
     this.leader = new ReleaseLeader(host, this.store, this.#clock);
     this.server = createApiServer({
-      routes: API_ROUTES,
       features: FEATURES,
       host,
       clock: this.#clock,

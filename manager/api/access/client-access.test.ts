@@ -12,8 +12,9 @@ import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certifi
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
-import { API_ROUTES } from "../../api-routes.js";
+import { FEATURES } from "../../features/features.js";
 import { beginOperation } from "../../leader/operations/operation-records.js";
+import { apiRoutes } from "../api-routes.js";
 
 let api: ApiFixture;
 const doors = new Map<ClientRole | "nobody", { readonly path: string; readonly server: Server }>();
@@ -60,7 +61,7 @@ describe("every route of the API", () => {
   test.each(["viewer", "operator"] as const)(
     "refuses the role %s what it may not",
     async (role) => {
-      const served = API_ROUTES.filter(({ handle }) => handle !== undefined);
+      const served = apiRoutes(FEATURES).filter(({ handle }) => handle !== undefined);
       expect(served.length).toBeGreaterThan(50);
       for (const { name: route, role: needed } of served) {
         const call = requestOf(route);

@@ -1,25 +1,27 @@
 import { expect, test } from "vitest";
 
-import { splitRoute } from "../shared/route-request.js";
-import { filesOfRouteTypes } from "../test/setup/route-types.js";
-import { ownerOf } from "./api/core/route-owner.js";
-import { asRouted, RouteRules } from "./api/core/route-rules.js";
-import { API_ROUTES } from "./api-routes.js";
+import { splitRoute } from "../../shared/route-request.js";
+import { filesOfRouteTypes } from "../../test/setup/route-types.js";
+import { FEATURES } from "../features/features.js";
+import { apiRoutes } from "./api-routes.js";
+import { ownerOf } from "./core/route-owner.js";
+import { asRouted, RouteRules } from "./core/route-rules.js";
 
-const rules = new RouteRules(API_ROUTES);
+const routes = apiRoutes(FEATURES);
+const rules = new RouteRules(routes);
 
 test("each route that has types is declared, and only once", () => {
-  const declared = API_ROUTES.map(({ name }) => name);
+  const declared = routes.map(({ name }) => name);
   expect(declared.toSorted()).toEqual([...filesOfRouteTypes().keys()].toSorted());
 });
 
 test("no route with a handler has a path that goes to the engine", () => {
-  const served = API_ROUTES.filter(({ handle }) => handle !== undefined).map(({ name }) => name);
+  const served = routes.filter(({ handle }) => handle !== undefined).map(({ name }) => name);
   expect(served.filter((name) => ownerOf(splitRoute(name).path) === "engine")).toEqual([]);
 });
 
 test("each route of Skep has a handler, except those that the frontend passes on", () => {
-  const proxied = API_ROUTES.filter(({ handle }) => handle === undefined).map(({ name }) => name);
+  const proxied = routes.filter(({ handle }) => handle === undefined).map(({ name }) => name);
   const own = proxied.filter((name) => ownerOf(splitRoute(name).path) === "skep");
   expect(own.toSorted()).toEqual([
     "GET /healthz",
@@ -38,7 +40,7 @@ test("each route of Skep has a handler, except those that the frontend passes on
 });
 
 test("a request gets the role and the audit of its own route, and not those of a similar one", () => {
-  for (const { audit, name, role } of API_ROUTES) {
+  for (const { audit, name, role } of routes) {
     const { method, path } = splitRoute(name);
     const sent = path.replace(/[:*]\w+/g, "x");
     const found = [rules.roleOf(method, sent), rules.auditsRequest(method, sent)];
