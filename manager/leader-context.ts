@@ -2,8 +2,8 @@
 import type { Measurements } from "../shared/metrics/measurements.js";
 import type { Random } from "../shared/ports/random.js";
 import { checkWritesOf } from "./api/access/check-writes.js";
-import type { ApiFeature } from "./api/api-feature.js";
 import type { ApiManager } from "./api/api-host.js";
+import type { FeatureRules } from "./api/feature-rules.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerList } from "./consensus/membership/manager-list.js";
@@ -14,7 +14,7 @@ import type { LoopContext } from "./leader/loops/loop.js";
 import type { CheckWrites } from "./leader/operations/operation-kind.js";
 
 export interface LeaderContext extends LoopContext {
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
   /** This source is cryptographically secure. */
   readonly random: Random;
   readonly measurements: Measurements | undefined;

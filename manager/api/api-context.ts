@@ -5,12 +5,12 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import { leaderTimeoutMs, SLOW_LEADER_MS } from "../leader/forward/leader-timeout.js";
 import type { StoreView } from "../store/core/view.js";
-import type { ApiFeature } from "./api-feature.js";
 import type { ApiHost, ApiManager } from "./api-host.js";
+import type { FeatureRules } from "./feature-rules.js";
 
 export interface ApiContext {
   readonly host: ApiHost;
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
   readonly clock: Clock;
   readonly logger: Logger;
   /** Source of the ids and generated names of new objects. */

@@ -1,54 +1,11 @@
-/** What a feature adds to the API. */
-import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
-import type { CompleteSwarmSpec } from "../../shared/docker-api/defaults.js";
-import type { OperationUser } from "../../shared/docker-api/operation.js";
-import type { Service } from "../../shared/model/service.js";
-import type { MonitoringFeature } from "../monitoring/monitoring-feature.js";
-import type { OrchestrationFeature } from "../orchestration/orchestrator/core/orchestration-feature.js";
-import type { StoreView } from "../store/core/view.js";
-import type { Transaction } from "../store/store-access.js";
+/** What a feature adds to the API. Routes read the rules of all features, so the rules cannot name routes. */
 import type { ApiContext } from "./api-context.js";
-import type { OperationsFeature } from "./operations/operations-feature.js";
+import type { FeatureRules } from "./feature-rules.js";
 import type { RequestHandler } from "./request-handler.js";
 import type { Route } from "./route.js";
-import type { ServiceFeature } from "./services/core/service-feature.js";
 
-export interface ApiFeature
-  extends ServiceFeature, OperationsFeature, MonitoringFeature, OrchestrationFeature {
+export interface ApiFeature extends FeatureRules {
   readonly routes?: readonly Route[];
   /** Serves the requests that `proxiedRoute` declares, if they are not for the engine. */
   readonly handler?: (context: ApiContext) => RequestHandler;
-
-  /** Refuses the changes of a user's transaction, which the view already has. */
-  readonly checkWrites?: (tx: Transaction, role: ClientRole) => void;
-  /** Refuses a service that a user has written, also in a dry run. The view already has it. */
-  readonly checkServiceChange?: CheckServiceChange;
-  /** Checks and completes the feature's settings in a new spec of the cluster, before it is stored. */
-  readonly acceptSettings?: (view: StoreView, spec: CompleteSwarmSpec) => AcceptedSettings;
-  /** Gives up the feature's own uses of a secret or a config that a user is about to remove. */
-  readonly releaseFile?: (tx: Transaction, fileId: string) => void;
-
-  /** Warns of the data that a secret has after its rotation. */
-  readonly secretWarnings?: (view: StoreView, name: string) => readonly string[];
-  /** Warns of the state of the cluster, in `GET /info`. */
-  readonly clusterWarnings?: (view: StoreView) => readonly string[];
 }
-
-/** @param unread the ids of the secrets and configs whose data a dry run does not have */
-type CheckServiceChange = (
-  view: StoreView,
-  after: Service,
-  before: Service | undefined,
-  unread: ReadonlySet<string>,
-) => void;
-
-export interface AcceptedSettings {
-  readonly spec: CompleteSwarmSpec;
-  /** Runs after the spec is stored, if the client wants to follow the change as an operation. */
-  readonly beginOperation: BeginOperation;
-}
-
-export type BeginOperation = (
-  tx: Transaction,
-  origin: { readonly id: string; readonly by: OperationUser },
-) => void;

@@ -29,6 +29,7 @@ import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
 import { localClient } from "./access/api-client.js";
 import type { ApiClient } from "./access/core/api-client.js";
 import type { ApiContext } from "./api-context.js";
+import type { ApiFeature } from "./api-feature.js";
 import { ApiFrontend } from "./api-frontend.js";
 import type { ApiHost } from "./api-host.js";
 import { apiRoutes } from "./api-routes.js";
@@ -50,7 +51,7 @@ import { TaskContainerHandler } from "./task-containers/task-container-handler.j
 import { asBytes, limitUnread } from "./unread-responses.js";
 
 export interface ApiServerOptions {
-  readonly features: ApiContext["features"];
+  readonly features: readonly ApiFeature[];
   readonly host: ApiHost;
   readonly clock: Clock;
   /** Source of ids, names and join tokens; must be cryptographically secure. */

@@ -6,7 +6,7 @@ import { nodeHostname } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { ApiFeature } from "../api-feature.js";
+import type { FeatureRules } from "../feature-rules.js";
 import { checkNotHelper, checkService, isUnusedCopy } from "./check-tasks.js";
 import { changeForAdmins, newlyStopped } from "./core/setting-roles.js";
 
@@ -16,7 +16,7 @@ interface ClientWithRole {
 
 interface ChangeChecks {
   readonly client: ClientWithRole;
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
   /** The ids of the secrets and configs whose data a dry run does not have. */
   readonly unread?: ReadonlySet<string>;
 }

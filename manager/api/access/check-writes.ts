@@ -2,7 +2,7 @@
 import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import { checkNotReserved, type ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
 import type { Transaction } from "../../store/store-access.js";
-import type { ApiFeature } from "../api-feature.js";
+import type { FeatureRules } from "../feature-rules.js";
 import { checkServiceChanges } from "./check-service-changes.js";
 import { describeChanges } from "./core/describe-changes.js";
 
@@ -14,7 +14,7 @@ import { describeChanges } from "./core/describe-changes.js";
 export function checkWritesOf(
   tx: Transaction,
   by: OperationUser,
-  features: readonly ApiFeature[],
+  features: readonly FeatureRules[],
   ownSecrets?: ReservedPrefix,
 ): void {
   const client = { user: by.User, role: by.Role, address: by.Address, agent: by.Agent };

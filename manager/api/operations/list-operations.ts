@@ -5,18 +5,16 @@ import { AmbiguousError, NotFoundError } from "../../../shared/errors/cluster-er
 import { findOperation } from "../../leader/operations/core/read-operations.js";
 import type { StoreView } from "../../store/core/view.js";
 import { listRecords } from "../../store/records/core/read-records.js";
-import type { OperationsFeature } from "./operations-feature.js";
-
-type Features = readonly OperationsFeature[];
+import type { FeatureRules } from "../feature-rules.js";
 
 /** A kind that no feature declares needs an administrator. */
-export function roleToCancel({ Kind }: Operation, features: Features): ClientRole {
+export function roleToCancel({ Kind }: Operation, features: readonly FeatureRules[]): ClientRole {
   const roles = features.map(({ operationKinds }) => operationKinds?.[Kind]);
   return roles.find((role) => role !== undefined) ?? "admin";
 }
 
 /** The newest operation is first. */
-export function listOperations(view: StoreView, features: Features): Operation[] {
+export function listOperations(view: StoreView, features: readonly FeatureRules[]): Operation[] {
   return [
     ...listRecords(view, "operation").map((record) => record.facts.operation),
     ...features.flatMap(({ ownOperations }) => ownOperations?.list(view) ?? []),
@@ -30,7 +28,7 @@ export function listOperations(view: StoreView, features: Features): Operation[]
 export function resolveOperation(
   view: StoreView,
   reference: string,
-  features: Features,
+  features: readonly FeatureRules[],
 ): Operation {
   // A client that follows an operation asks by its id after every commit, which must not cost a listing.
   const stored = findOperation(view, reference);

@@ -10,10 +10,10 @@ import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { requireRole } from "../access/core/api-client.js";
 import { readCommitted } from "../api-context.js";
+import type { FeatureRules } from "../feature-rules.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, type Route, route } from "../route.js";
 import { listOperations, resolveOperation, roleToCancel } from "./list-operations.js";
-import type { OperationsFeature } from "./operations-feature.js";
 
 /** A long poll is short, because only the next request shows that this manager has lost the others. */
 const LONG_POLL_MS = 2 * SECOND_MS;
@@ -78,11 +78,7 @@ function withVersion(operation: Operation): FollowedOperation {
 }
 
 /** An operation that has ended stays as it is. */
-function cancel(
-  tx: Transaction,
-  request: RequestWithId,
-  features: readonly OperationsFeature[],
-): void {
+function cancel(tx: Transaction, request: RequestWithId, features: readonly FeatureRules[]): void {
   const operation = resolveOperation(tx.view, pathId(request), features);
   const role = roleToCancel(operation, features);
   requireRole(clientOf(request), role, `cancelling a ${operation.Kind}`);

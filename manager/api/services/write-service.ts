@@ -3,10 +3,10 @@ import { serviceName } from "../../../shared/model/service.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import type { ApiFeature } from "../api-feature.js";
+import type { AnsweredRequest } from "../core/service-rules.js";
+import type { FeatureRules } from "../feature-rules.js";
 import { findService } from "../lookup/core/find-object.js";
 import { changedService } from "./core/service-changes.js";
-import type { AnsweredRequest } from "./core/service-feature.js";
 import { affectsLookups, contestedLookups } from "./core/warnings/name-lookups.js";
 import { nameWarnings } from "./core/warnings/name-warnings.js";
 import { serviceWarnings } from "./core/warnings/service-warnings.js";
@@ -16,7 +16,7 @@ import { lostParts, lostRouteAdvice } from "./lost-parts.js";
 export function applyRequest(
   tx: Transaction,
   request: ServiceRequest,
-  features: readonly ApiFeature[],
+  features: readonly FeatureRules[],
 ): string[] | null {
   const { changeOf, credentialChanges, ...asked } = request;
   const ofCredential = credentialChanges(tx.view);

@@ -20,7 +20,7 @@ import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
-import type { ApiFeature, BeginOperation } from "../api-feature.js";
+import type { BeginOperation, FeatureRules } from "../feature-rules.js";
 import { idempotent, queryText } from "../request-input.js";
 import { changedLabels, checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
 
@@ -77,7 +77,7 @@ export async function updateSwarm(
 function acceptSettings(
   view: StoreView,
   merged: CompleteSwarmSpec,
-  features: readonly ApiFeature[],
+  features: readonly FeatureRules[],
 ): { readonly spec: CompleteSwarmSpec; readonly operations: readonly BeginOperation[] } {
   const invalid = labelsProblem("cluster", changedLabels(view.cluster()?.spec, merged));
   if (invalid !== undefined) throw new InvalidArgumentError(invalid);

@@ -12,7 +12,7 @@ import {
   ROUTER_LABELS,
   routerSettings,
 } from "../../../shared/model/settings/table/router.js";
-import type { AcceptedSettings } from "../../api/api-feature.js";
+import type { AcceptedSettings } from "../../api/feature-rules.js";
 import { withStoredImage } from "../../api/services/core/stored-image.js";
 import { changedLabels } from "../../api/swarm/core/check-swarm.js";
 import type { StoreView } from "../../store/core/view.js";

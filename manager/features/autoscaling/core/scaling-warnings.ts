@@ -4,8 +4,8 @@ import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js
 import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import { replicaCount } from "../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import type { AnsweredRequest } from "../../../api/core/service-rules.js";
 import { changesOnlyReplicas } from "../../../api/services/core/manual-scale.js";
-import type { AnsweredRequest } from "../../../api/services/core/service-feature.js";
 
 export function stoppedScalingWarnings({ frame }: Service): string[] {
   if (autoscaleSettings(frame) === undefined || replicaCount(frame) > 0) return [];

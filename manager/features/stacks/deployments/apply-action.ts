@@ -13,7 +13,7 @@ import {
 import { withKeptRoutes } from "../../../../shared/model/route-moves.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Random } from "../../../../shared/ports/random.js";
-import type { ApiFeature } from "../../../api/api-feature.js";
+import type { FeatureRules } from "../../../api/feature-rules.js";
 import { SECRET, withCurrentFiles } from "../../../api/lookup/core/file-kind.js";
 import { findFile } from "../../../api/lookup/core/find-object.js";
 import { createNetwork } from "../../../api/networks/create-network.js";
@@ -42,7 +42,7 @@ import { restoreChanges } from "./rollback/restore-object.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
 }
 
 /**

@@ -9,7 +9,7 @@ import { assert } from "../../../../shared/errors/assert.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { DeploymentState } from "../../../../shared/records/deployment.js";
 import { checkWritesOf } from "../../../api/access/check-writes.js";
-import type { ApiFeature } from "../../../api/api-feature.js";
+import type { FeatureRules } from "../../../api/feature-rules.js";
 import { findService } from "../../../api/lookup/core/find-object.js";
 import { showService } from "../../../api/services/core/show/show-service.js";
 import { withProgress } from "../../../leader/operations/core/progress.js";
@@ -49,7 +49,7 @@ const KINDS = Object.keys(DEPLOYMENT_KINDS);
 
 export interface DeploymentOptions extends NodeAsker {
   readonly random: Random;
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
 }
 
 export class Deployments implements OperationKind<

@@ -1,6 +1,6 @@
 /** Shows the operations on volumes, which have records of their own, among all other operations. */
 import { asOperation } from "../../../../shared/model/volumes/volume-operation-view.js";
-import type { OwnOperations } from "../../../api/operations/operations-feature.js";
+import type { OwnOperations } from "../../../api/feature-rules.js";
 import { endedOperations } from "../../../scheduling/volumes/core/lookup/read-operations.js";
 import { allOperations } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { findRecord } from "../../../store/records/core/read-records.js";

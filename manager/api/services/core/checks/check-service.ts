@@ -18,7 +18,7 @@ import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../../shared/mode
 import { isJob } from "../../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../../shared/model/service-name.js";
 import { labelsProblem } from "../../../../../shared/settings/core/check-labels.js";
-import type { ServiceFeature } from "../service-feature.js";
+import type { ServiceRules } from "../../../core/service-rules.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
@@ -31,7 +31,7 @@ import { checkTaskTemplate } from "./check-task-template.js";
 const REPLICAS_MAX = 1_000_000;
 
 /** @throws InvalidArgumentError, MalformedRequestError, UnimplementedError */
-export function checkService(spec: ServiceSpec, features: readonly ServiceFeature[]): void {
+export function checkService(spec: ServiceSpec, features: readonly ServiceRules[]): void {
   checkName(spec.Name ?? "");
   checkTaskTemplate(spec.TaskTemplate ?? {});
   checkPlaceholders(spec);

@@ -25,8 +25,8 @@ import {
 } from "../../../../scheduling/volumes/core/directories/directory-warnings.js";
 import type { Change } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import type { ServiceRules } from "../../../core/service-rules.js";
 import { changedService } from "../service-changes.js";
-import type { ServiceFeature } from "../service-feature.js";
 import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { serviceWarnings } from "../warnings/service-warnings.js";
 
@@ -35,7 +35,7 @@ import { serviceWarnings } from "../warnings/service-warnings.js";
  * @throws ClusterError the same errors as the change itself
  */
 export function dryRunChange(
-  input: ExplainContext & { readonly features: readonly ServiceFeature[] },
+  input: ExplainContext & { readonly features: readonly ServiceRules[] },
   change: (view: StoreView) => Change,
   simulation = new SimulatedState(input.copyState(), input.time, input.features),
 ): ServicePlan {

@@ -19,7 +19,7 @@ import { signalOf } from "../../../../orchestration/explain/core/last-failure.js
 import { showSteps, showWaiting } from "../../../../orchestration/explain/core/show-steps.js";
 import { taskName } from "../../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import type { ExplanationInput, ServiceFeature } from "../service-feature.js";
+import type { ExplanationInput, ServiceRules } from "../../../core/service-rules.js";
 import { showSchedule } from "../show/show-schedule.js";
 import { ignoredLabels } from "../warnings/service-warnings.js";
 
@@ -29,7 +29,7 @@ export function showServiceExplanation(
   input: ExplanationInput,
   explained: ServiceExplanation,
   from: FromLeader,
-  features: readonly ServiceFeature[],
+  features: readonly ServiceRules[],
 ): ShownService {
   const { view } = input;
   const { service, dryRun } = explained;
@@ -60,7 +60,7 @@ export function showServiceExplanation(
 function partOfFeatures(
   service: Service,
   input: ExplanationInput,
-  features: readonly ServiceFeature[],
+  features: readonly ServiceRules[],
 ): Partial<ShownService> {
   const parts = features.map((feature) => feature.explainService?.(service, input) ?? {});
   const merged: Partial<ShownService> = {};

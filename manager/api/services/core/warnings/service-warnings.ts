@@ -11,12 +11,12 @@ import { unmatchedSharedPaths } from "../../../../../shared/model/volumes/host-d
 import { labelWarnings } from "../../../../../shared/settings/core/check-labels.js";
 import { volumeWarnings } from "../../../../scheduling/volumes/core/placement/volume-warnings.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import type { ServiceRules } from "../../../core/service-rules.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
 import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
 import { runWarnings } from "../checks/check-runs.js";
 import { minimumWarnings } from "../min-available.js";
-import type { ServiceFeature } from "../service-feature.js";
 import { endedWaitWarnings } from "./anonymous-volume-warnings.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeOptionWarnings } from "./volume-option-warnings.js";
@@ -26,7 +26,7 @@ export function serviceWarnings(
   view: StoreView,
   id: ServiceId,
   before: Service | undefined,
-  features: readonly ServiceFeature[],
+  features: readonly ServiceRules[],
 ): string[] {
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;

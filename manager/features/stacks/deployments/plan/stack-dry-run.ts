@@ -14,7 +14,7 @@ import { shouldRun } from "../../../../../shared/model/task-state.js";
 import type { Random } from "../../../../../shared/ports/random.js";
 import { checkServiceChanges } from "../../../../api/access/check-service-changes.js";
 import type { ApiClient } from "../../../../api/access/core/api-client.js";
-import type { ApiFeature } from "../../../../api/api-feature.js";
+import type { FeatureRules } from "../../../../api/feature-rules.js";
 import { findService } from "../../../../api/lookup/core/find-object.js";
 import { dryRunChange } from "../../../../api/services/core/explain/dry-run-change.js";
 import { changedService } from "../../../../api/services/core/service-changes.js";
@@ -43,7 +43,7 @@ import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 
 export interface DryRunInput extends ExplainContext {
   readonly client: ApiClient;
-  readonly features: readonly ApiFeature[];
+  readonly features: readonly FeatureRules[];
   readonly random: Random;
 }
 

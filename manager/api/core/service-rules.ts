@@ -1,12 +1,12 @@
 /** What a feature adds to the pure decisions about a service. */
-import type { ServiceExplanation } from "../../../../shared/docker-api/plan-and-explain.js";
-import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
-import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import type { Service } from "../../../../shared/model/service.js";
-import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
-import type { StoreView } from "../../../store/core/view.js";
+import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import type { Service } from "../../../shared/model/service.js";
+import type { FeatureMemory } from "../../leader/core/feature-memory.js";
+import type { StoreView } from "../../store/core/view.js";
 
-export interface ServiceFeature {
+export interface ServiceRules {
   /** Refuses a completed spec that is invalid in any state of the cluster. */
   readonly checkSpec?: (spec: ServiceSpec) => void;
   /** Warns of settings without the expected effect, in sentences that follow the service's name. */
