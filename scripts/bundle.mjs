@@ -22,11 +22,11 @@ const OUTPUT = join(ROOT, "dist", "bundle");
 /** Moves up in the output, to be as deep as the other programs. */
 const AWS_FOLDER = "deploy/aws/host";
 
-/**
- * `skep`, `skepd`, what `skepd` starts, and `skep-aws`. They keep their relative paths, by which `skepd`
- * finds these.
- */
-const PROGRAMS = ["cli", "manager", "node", "worker", AWS_FOLDER].flatMap(programsIn);
+/** `skep`, `skepd`, and what `skepd` starts. They keep their relative paths, by which `skepd` finds these. */
+const PROGRAMS = ["cli", "manager", "node", "worker"].flatMap(programsIn);
+
+/** `skep-aws`. */
+const AWS_PROGRAMS = programsIn(AWS_FOLDER);
 
 /** Hosts get it as one file. */
 const PORT_PROBE = join("cli", "cluster", "port-probe-main.ts");
@@ -47,6 +47,9 @@ const libraries = new BundledLibraries();
 rmSync(OUTPUT, { recursive: true, force: true });
 await bundle(PROGRAMS.filter((path) => path !== PORT_PROBE));
 if (PROGRAMS.includes(PORT_PROBE)) await bundle([PORT_PROBE]);
+// A cycle within the SDK of AWS keeps the bundler from merging chunks. In one build with it, `skepd` would
+// read twice as many files at its start.
+if (AWS_PROGRAMS.length > 0) await bundle(AWS_PROGRAMS, { ineffectiveChunkOptimization: false });
 writeFileSync(join(OUTPUT, "package.json"), '{ "type": "commonjs" }\n');
 if (existsSync(join(ROOT, "dashboard")))
   await buildDashboard(join(OUTPUT, "dashboard"), [libraries.collector()]);
@@ -62,8 +65,11 @@ cpSync(join(ROOT, "deploy", "recipes"), join(OUTPUT, "recipes"), { recursive: tr
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
 cpSync(join(ROOT, "deploy", "config", "skepd.yaml"), join(OUTPUT, "system", "skepd.yaml"));
 
-/** @param {readonly string[]} programs which share their chunks */
-async function bundle(programs) {
+/**
+ * @param {readonly string[]} programs which share their chunks
+ * @param {import("rolldown").ChecksOptions} checks the warnings to turn off
+ */
+async function bundle(programs, checks = {}) {
   const { output } = await build({
     cwd: ROOT,
     input: Object.fromEntries(
@@ -77,7 +83,7 @@ async function bundle(programs) {
     // Optional native addons of ws and ssh2, which do without them.
     external: ["bufferutil", "utf-8-validate", "cpu-features", /\/sshcrypto\.node$/],
     plugins: [EMBED_PROTOCOL, libraries.collector()],
-    checks: { ineffectiveChunkOptimization: false }, // warns of a cycle within the SDK of AWS
+    checks,
     output: {
       dir: OUTPUT,
       format: "cjs", // as most of the libraries are, some of which use `__dirname`
