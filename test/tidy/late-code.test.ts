@@ -22,3 +22,10 @@ test.each([`import type { Call } from "./rpc.js";`, `await import("./rpc.js");`]
   "%s loads nothing at the start",
   (api) => expect(earlyIn(api)).toEqual([]),
 );
+
+test("a bare name stands for the files of that name in all directories", () => {
+  const tree = treeOf({ "node/main.ts": `import "./a/part.js";`, "node/a/part.ts": "" });
+  expect(earlyImports(tree, { "node/main.ts": ["part.ts"] }).map(describeFinding)).toEqual([
+    "node/main.ts:1 loads ./a/part.js too early: node/main.ts",
+  ]);
+});
