@@ -1,4 +1,7 @@
-/** The loops of a term, in the order in which they start. Before them, `manager.ts` starts the dispatcher and `TaskLoops`. */
+/**
+ * The loops of a term, in the order in which they start. Before them, `manager.ts` starts the dispatcher
+ * and the loops of tasks.
+ */
 import { rootRotator } from "./certificates/ca/root-rotator.js";
 import { membershipReconciler } from "./consensus/membership/membership-reconciler.js";
 import { nodeReplacer } from "./consensus/node-replacement/node-replacer.js";

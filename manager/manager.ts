@@ -1,6 +1,6 @@
 /**
- * One manager: the store, its Raft log, the loops that run while it leads, and the calls that it
- * answers. Wiring only; every decision is made in the parts.
+ * One manager: the store, its Raft log, the parts of features, the loops that run while it leads, and
+ * the calls that it answers. Wiring only; every decision is made in the parts.
  *
  * `skepd` starts a manager while this host has the manager role, and closes it when the role
  * changes or the host stops.
@@ -39,7 +39,7 @@ import { RequestForwarder } from "./leader/forward/request-forwarder.js";
 import { LeaderLoops } from "./leader/loops/leader-loops.js";
 import { type LeaderContext, leaderContext } from "./leader-context.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
-import type { CreatePart, HostSettings, ManagerPart } from "./manager-feature.js";
+import type { CreatePart, HostSettings, ManagerPart, PartContext } from "./manager-feature.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
@@ -158,8 +158,17 @@ export class Manager implements ApiManager {
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
     this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
     const leader = leaderContext({ ...options, features: FEATURES }, consensus, this);
-    const leads = (): boolean => this.#leader === "here";
-    const context = { ...locking, ...leader, leads, toAgents, tunnels: this.tunnels };
+    const context: PartContext = {
+      ...leader,
+      dataDir: options.dataDir,
+      identity,
+      keptImagesDir: options.keptImagesDir,
+      imageLimitBytes: options.imageLimitBytes,
+      leads: () => this.#leader === "here",
+      catchUp: locking.catchUp,
+      toAgents,
+      tunnels: this.tunnels,
+    };
     this.#parts = createParts.map((createPart) => createPart(context));
     this.#loops = this.#createLoops(leader);
   }

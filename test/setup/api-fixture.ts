@@ -54,6 +54,8 @@ const random = seededRandom("api-fixture");
 
 type LogStreams = LogReaderOptions["streams"];
 
+export type { VolumesOfNodes };
+
 const BOOKKEEPING: unknown[] = ["deployment", "deployment-part", "operation"];
 
 export const TASK_TEMPLATE = {

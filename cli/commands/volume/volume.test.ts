@@ -21,10 +21,9 @@ import { setImmediate } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
-import type { VolumesOfNodes } from "../../../manager/features/volumes/memory.js";
 import { AlreadyExistsError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../../test/setup/run-skep.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
 

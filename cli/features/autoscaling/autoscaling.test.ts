@@ -1,7 +1,7 @@
 // The commands on an autoscaled service, against the real API and leader. The rules are in test/sim/autoscaling/.
 import { describe, expect, test } from "vitest";
 
-import { MEASURED_LOAD } from "../../../manager/features/autoscaling/core/show-autoscaling.js";
+import { setMeasuredLoad } from "../../../test/autoscaling/measured-load.js";
 import { checkedCommands, runAdvice } from "../../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../../test/setup/released-project.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
@@ -140,11 +140,7 @@ test("lists, explanations and events show the load, the number and the reason", 
   await autoscale(swarm, "web", 3);
   expect(await succeed("service ls")).toContain("3/3 (scales 2-8, load unknown)");
   const readings = [{ Kind: "cpu", Total: 135, Target: 60 }] as const;
-  swarm.api.memory.set(MEASURED_LOAD, () => ({
-    readings,
-    reason: "the load needs them",
-    points: [],
-  }));
+  setMeasuredLoad(swarm.api, { readings, reason: "the load needs them", points: [] });
   expect(await succeed("service ls")).toContain("3/3 (scales 2-8, load 75%)");
   const explained = await succeed("service explain web");
   expect(explained).toContain(

@@ -5,7 +5,6 @@ import { buffer } from "node:stream/consumers";
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
-import type { VolumesOfNodes } from "../../../manager/features/volumes/memory.js";
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -15,7 +14,7 @@ import { systemClock } from "../../../shared/ports/system-clock.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { AwsServices } from "../../../test/aws/aws-services.js";
 import { keepDrains } from "../../../test/aws/keep-drains.js";
-import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { awsAccess } from "./aws-access.js";
 import { Cluster } from "./cluster.js";
 import { FleetDuty } from "./fleet-duty.js";

@@ -1,11 +1,11 @@
 /** The leader runs the routers, sends them their table, orders certificates, and watches the routes. */
+import { within } from "../../../shared/async/time-limit.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { RouterReport } from "../../../shared/model/route-table.js";
 import { programPath } from "../../../shared/program-path.js";
 import { runCommand } from "../../dispatcher/node-access/tunnels/container-commands.js";
 import { runInTurns } from "../../leader/loops/run-in-turns.js";
 import type { ManagerPart, PartContext } from "../../manager-feature.js";
-import { within } from "../volumes/backups/job-context.js";
 import { addressJobKeeper } from "./address-jobs/address-job-keeper.js";
 import { certificateLoops } from "./certificates/certificate-keeper.js";
 import { type DnsOrdersOptions, LEGO_COMMAND_LIMIT_MS } from "./certificates/dns/dns-orders.js";

@@ -1,4 +1,5 @@
 /** Calls the `archive` command of a policy: in a member of the service, or in a copy that it restores. */
+import { within } from "../../../../shared/async/time-limit.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
@@ -15,7 +16,7 @@ import { commandsOf, type PolicyCommands } from "./core/policy-commands.js";
 import { forArchive, restoredCopyName } from "./core/restored-copy.js";
 import type { ArchiveRestore, Member, Restored } from "./core/transfers.js";
 import { taskForCommand } from "./dump.js";
-import { type JobContext, within } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import { untilRunning } from "./operation-helpers.js";
 import { policyCommand } from "./policy-command.js";
 import { createServiceCopy } from "./service-copies.js";

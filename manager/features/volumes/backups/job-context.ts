@@ -1,6 +1,4 @@
-/** The context of one call of the storage, and the functions with which such a call waits. */
-import { childController } from "../../../../shared/async/signals.js";
-import { formatDuration } from "../../../../shared/core/format-duration.js";
+/** The context of one call of the storage, and the function with which such a call waits. */
 import { UnavailableError } from "../../../../shared/errors/cluster-error.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { Logger } from "../../../../shared/ports/logger.js";
@@ -44,25 +42,5 @@ export async function until<T>(
     if (found !== undefined && found !== false) return found;
     if (clock.nowMs() >= deadlineMs) throw new UnavailableError(timeoutMessage());
     await clock.sleep(POLL_MS, signal);
-  }
-}
-
-/**
- * Runs `part` with a signal that also aborts after the limit.
- * @param title the name of the part in the message of a timeout
- */
-export async function within<Context extends Pick<JobContext, "clock" | "signal">, T>(
-  context: Context,
-  limitMs: number,
-  title: string,
-  part: (limited: Context) => Promise<T>,
-): Promise<T> {
-  using limited = childController(context.signal);
-  const timeout = new UnavailableError(`${title} took longer than ${formatDuration(limitMs)}`);
-  const timer = context.clock.after(limitMs, () => limited.abort(timeout));
-  try {
-    return await part({ ...context, signal: limited.signal });
-  } finally {
-    timer.cancel();
   }
 }

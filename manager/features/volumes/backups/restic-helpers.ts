@@ -3,6 +3,7 @@
  * needs other volumes. The services are in the store, so a new leader can close the helpers of a former leader.
  */
 import { abortable } from "../../../../shared/async/signals.js";
+import { within } from "../../../../shared/async/time-limit.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { ClusterError, FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../../shared/model/backup.js";
@@ -17,7 +18,7 @@ import {
   type TemporaryFiles,
   temporaryFilesFor,
 } from "./core/helper-templates.js";
-import { type JobContext, type StorageOptions, within } from "./job-context.js";
+import type { JobContext, StorageOptions } from "./job-context.js";
 import {
   allHelpers,
   createHelper,

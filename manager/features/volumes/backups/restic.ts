@@ -1,4 +1,5 @@
 /** Runs restic's commands in the container of a helper. */
+import { within } from "../../../../shared/async/time-limit.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { ClusterError, FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
@@ -30,7 +31,7 @@ import {
   snapshotTags,
 } from "./core/snapshots.js";
 import { DumpInput } from "./dump-input.js";
-import { type JobContext, within } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import type { Repository } from "./repository.js";
 import { CREDENTIAL_FILES, resticCommand, savedId, timeFlag } from "./restic-command.js";
 
