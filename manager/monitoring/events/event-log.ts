@@ -10,12 +10,12 @@ import type { Task } from "../../../shared/model/task.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { CommittedBatch, StoreReader, StoreWatcher } from "../../store/store-access.js";
-import type { MonitoringFeature } from "../monitoring-feature.js";
 import {
   type Attributes,
   auditEvent,
   type ClusterEvent,
   type EventContext,
+  type EventFeature,
 } from "./core/cluster-event.js";
 import { describeChange } from "./core/describe-change.js";
 import { leaderEvents } from "./core/object-events.js";
@@ -56,7 +56,7 @@ export interface AccessLog {
 export interface EventLogOptions {
   readonly store: StoreReader & StoreWatcher;
   readonly clock: Clock;
-  readonly features: readonly MonitoringFeature[];
+  readonly features: readonly EventFeature[];
   /** The leader's Raft member id, if it is known. */
   readonly leader?: string | undefined;
 }
@@ -64,7 +64,7 @@ export interface EventLogOptions {
 export class EventLog implements AccessLog, EventSource {
   readonly #store: StoreReader;
   readonly #clock: Clock;
-  readonly #features: readonly MonitoringFeature[];
+  readonly #features: readonly EventFeature[];
   readonly #listeners = new Set<EventListener>();
   /** Tasks outlive their service, and their events have its name. */
   readonly #removedServices = new Map<ServiceId, Service>();

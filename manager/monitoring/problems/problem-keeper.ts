@@ -12,9 +12,9 @@ import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-f
 import { findRecord, listRecords } from "../../store/records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../store/records/write-records.js";
 import type { Transaction } from "../../store/store-access.js";
-import type { MonitoringFeature } from "../monitoring-feature.js";
 import { Damping } from "./core/damping.js";
 import { findProblems } from "./core/find-problems.js";
+import type { ProblemFeature } from "./core/finding.js";
 import { groupFindings } from "./core/group-findings.js";
 import { openByKey, planProblems, type ProblemChange } from "./core/plan-problems.js";
 import { type ManagerStatuses, ruleInput } from "./rule-input.js";
@@ -24,7 +24,7 @@ const PERIOD_MS = 5 * SECOND_MS;
 const LAST_LINES_TIMEOUT_MS = 3 * SECOND_MS;
 
 export interface ProblemKeeperOptions extends LoopContext {
-  readonly features: readonly MonitoringFeature[];
+  readonly features: readonly ProblemFeature[];
   readonly manager: ManagerStatuses & { readonly logs: Pick<LogReader, "lastLines"> };
 }
 

@@ -2,6 +2,7 @@
 import type { AuditEntry } from "../../../../shared/model/audit-entry.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
+import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export interface ClusterEvent {
@@ -36,6 +37,13 @@ export interface EventContext {
   /** Finds a service, also a removed one as long as it has tasks. */
   service(id: ServiceId): Service | undefined;
 }
+
+export interface EventFeature {
+  /** Every manager calls these with each committed change, and publishes the events that they return. */
+  readonly events?: readonly DescribeChange[];
+}
+
+type DescribeChange = (change: StoreEvent, context: EventContext) => readonly ClusterEvent[];
 
 /**
  * Returns the attributes `NAME.old` and `NAME.new`, as in Docker, or none if there is no new value

@@ -2,8 +2,7 @@
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
 import { recordChange } from "../../../store/records/core/read-records.js";
-import type { MonitoringFeature } from "../../monitoring-feature.js";
-import type { ClusterEvent, EventContext } from "./cluster-event.js";
+import type { ClusterEvent, EventContext, EventFeature } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { problemEvents } from "./problem-events.js";
@@ -36,7 +35,7 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
 export function describeChange(
   change: StoreEvent,
   context: EventContext,
-  features: readonly MonitoringFeature[],
+  features: readonly EventFeature[],
 ): ClusterEvent[] {
   const described = [...coreEvents(change, context)];
   for (const { events = [] } of features)

@@ -1,6 +1,5 @@
 /** Runs the rules of the core and of the features. Nothing else decides what counts as a problem of the cluster. */
-import type { MonitoringFeature } from "../../monitoring-feature.js";
-import type { CoreFinding, Finding, RuleInput } from "./finding.js";
+import type { CoreFinding, Finding, ProblemFeature, RuleInput } from "./finding.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findDueReboots } from "./rules/due-reboots.js";
@@ -29,7 +28,7 @@ const CORE_RULES: readonly ((input: RuleInput) => readonly CoreFinding[])[] = [
   findExpiringRoot,
 ];
 
-export function findProblems(input: RuleInput, features: readonly MonitoringFeature[]): Finding[] {
+export function findProblems(input: RuleInput, features: readonly ProblemFeature[]): Finding[] {
   const ofFeatures = features.flatMap(({ problems = [] }) => problems.map(({ find }) => find));
   return [...CORE_RULES, ...ofFeatures].flatMap((find) => find(input));
 }

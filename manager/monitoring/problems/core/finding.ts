@@ -67,6 +67,11 @@ export interface RuleInput {
   readonly rootNotAfterMs?: number;
 }
 
+export interface ProblemFeature {
+  /** The rules that find the feature's kinds of problems. */
+  readonly problems?: readonly ProblemRule[];
+}
+
 /** A rule of a feature, with the kinds of problems that it finds. */
 export interface ProblemRule {
   readonly kinds: readonly string[];
@@ -87,7 +92,7 @@ export function keyOf({ kind, subject }: Pick<Finding, "kind" | "subject">): str
 
 /**
  * The key of a finding that may explain another one.
- * @param kind a kind of the core, or one of the two kinds of features that explain why a service fails
+ * @param kind a kind of the core, or one of the two kinds of features that may explain why a service fails
  * @param name the name of the subject: a node's hostname, a service's name
  */
 export function findingKey(
