@@ -114,7 +114,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   {
     name: "a member starts on the volume of another member",
     file: "manager/scheduling/core/filters.ts",
-    find: " || reportOf(load.node, name) !== undefined",
+    find: " || reportsVolume(load.node, name)",
     replace: "",
     caughtBy: "test/scenarios/member-volumes.test.ts",
   },
