@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import { SETTINGS as OWN_SETTINGS } from "../shared/settings/core/settings.js";
 import type { Command } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
+import { CLI_FEATURES } from "./features/features.js";
 
 interface DockerFlag {
   readonly name: string;
@@ -23,7 +24,7 @@ const ABSENT: Readonly<Record<string, string>> = {
   "network prune": ENGINE_ONLY,
 };
 
-/** Commands that docker does not have. */
+/** Commands that docker does not have, apart from those of `features/`. */
 const ADDED = [
   "add",
   "audit",
@@ -82,7 +83,6 @@ const ADDED = [
   "service history",
   "service rebalance",
   "service relocate",
-  "service run",
   "service stats",
   "top",
   "service plan",
@@ -98,7 +98,6 @@ const ADDED = [
   "volume revert",
   "volume rm",
   ...["create", "ls", "rm", "test"].map((verb) => `webhook ${verb}`),
-  ...["rm", "set", "status", "test"].map((verb) => `monitor ${verb}`),
 ];
 
 const SETTINGS = [
@@ -188,8 +187,19 @@ test("every additional command is listed in ADDED", async () => {
     if (entry.kind === "command") paths.push(entry.name);
     else paths.push(...(await entry.load()).map(({ name }) => `${entry.name} ${name}`));
   }
-  expect(paths.filter((path) => !docker.has(path)).toSorted()).toEqual(ADDED.toSorted());
+  const added = [...ADDED, ...(await commandsOfFeatures())];
+  expect(paths.filter((path) => !docker.has(path)).toSorted()).toEqual(added.toSorted());
 });
+
+async function commandsOfFeatures(): Promise<string[]> {
+  const paths: string[] = [];
+  for (const { groups = [], loadServiceCommands } of CLI_FEATURES) {
+    for (const group of groups)
+      paths.push(...(await group.load()).map(({ name }) => `${group.name} ${name}`));
+    paths.push(...((await loadServiceCommands?.()) ?? []).map(({ name }) => `service ${name}`));
+  }
+  return paths;
+}
 
 async function findCommand(path: string): Promise<Command | undefined> {
   const [first, verb] = path.split(" ");

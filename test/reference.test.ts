@@ -215,7 +215,7 @@ function routesPage(): string[] {
   const others = routesByPath().filter(({ name }) => !name.includes(prefix));
   const ownTable = (routes: readonly Route[]): string => {
     const rows = routes.map(({ name, role, summary, upload }) => [
-      `[${code(name.replace(prefix, ""))}](../../shared/docker-api/${files.get(name)!})`,
+      `[${code(name.replace(prefix, ""))}](../../shared/${files.get(name)!})`,
       role,
       (summary ?? expect.fail(`${name} needs a summary`)) + (upload ? ` (${code(upload)})` : ""),
     ]);

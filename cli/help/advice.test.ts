@@ -53,12 +53,6 @@ test("a node is removed although a minimum needs its task", async () => {
   expect(await succeed("node ls --format {{.Hostname}}")).toBe("manager1\nn2\n");
 });
 
-test("a service with a schedule is run in place of a restart", async () => {
-  await swarm.deploy('services: { cron: { image: once, x-schedule: "0 0 29 2 *" } }');
-  await runAdvice(await refusal("restart -p shop cron"), "service run", skep);
-  expect(await images("shop_cron")).toHaveLength(1);
-});
-
 test("a full network gets a subnet", async () => {
   await succeed("network create --driver overlay --subnet 10.9.0.0/29 small");
   await succeed(`${CREATE} --detach --name web --network small --replicas 8 web:1`);

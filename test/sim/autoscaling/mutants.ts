@@ -7,7 +7,7 @@ const MEASUREMENT = "manager/features/autoscaling/core/measurement.ts";
 const CHANGES = "manager/api/services/core/service-changes.ts";
 const CHECKS = "manager/features/autoscaling/core/check-autoscaling.ts";
 const RULES = "test/sim/autoscaling/rules.sim.test.ts";
-const COMMANDS = "cli/features/autoscaling/autoscaling.test.ts";
+const COMMANDS = "test/autoscaling/commands.test.ts";
 
 export const SCALING_MUTANTS: readonly Mutant[] = [
   {

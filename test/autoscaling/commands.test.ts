@@ -1,10 +1,10 @@
 // The commands on an autoscaled service, against the real API and leader. The rules are in test/sim/autoscaling/.
 import { describe, expect, test } from "vitest";
 
-import { setMeasuredLoad } from "../../../test/autoscaling/measured-load.js";
-import { checkedCommands, runAdvice } from "../../../test/setup/advice.js";
-import { ReleasedProject, web } from "../../../test/setup/released-project.js";
-import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
+import { checkedCommands, runAdvice } from "../setup/advice.js";
+import { ReleasedProject, web } from "../setup/released-project.js";
+import { SimulatedSwarm } from "../setup/simulated-swarm.js";
+import { setMeasuredLoad } from "./measured-load.js";
 
 const CREATE = "service create --detach --no-resolve-image --name web";
 const SCALING = "--autoscale-min 2 --autoscale-max 8 --autoscale-cpu 60%";
