@@ -6,7 +6,7 @@ import { notificationOf } from "../../manager/features/notifications/core/notifi
 import { stalledDeployment } from "../../manager/features/notifications/core/stalled-deployment.js";
 import { oneOffSpec } from "../../manager/features/one-off/core/one-off-spec.js";
 import { showOneOff } from "../../manager/features/one-off/core/show-one-off.js";
-import { haveStopped } from "../../manager/scheduling/volumes/core/volume-stops.js";
+import { haveStopped } from "../../manager/features/volumes/operations/core/steps/stop.js";
 import { epochOf } from "../../manager/store/core/epoch.js";
 import { findRecord } from "../../manager/store/records/core/read-records.js";
 import {

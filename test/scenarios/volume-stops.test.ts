@@ -1,6 +1,7 @@
 /** What the loops of a leader do with the tasks of a volume that an operation stops. */
 import { expect, onTestFinished, test } from "vitest";
 
+import { haveStopped } from "../../manager/features/volumes/operations/core/steps/stop.js";
 import { putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import { endpointsOfService } from "../../manager/networks/state/core/service-endpoints.js";
 import { describeStop } from "../../manager/orchestration/orchestrator/core/stop-slot.js";
@@ -9,7 +10,7 @@ import {
   findVolume,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
-import { haveStopped, holdsByNode } from "../../manager/scheduling/volumes/core/volume-stops.js";
+import { holdsByNode } from "../../manager/scheduling/volumes/core/volume-stops.js";
 import { createRecord, removeRecord } from "../../manager/store/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";

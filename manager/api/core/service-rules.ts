@@ -9,6 +9,14 @@ import type { StoreView } from "../../store/core/view.js";
 export interface ServiceRules {
   /** Refuses a completed spec that is invalid in any state of the cluster. */
   readonly checkSpec?: (spec: ServiceSpec) => void;
+  /** Warns of what a change does to the service's data, in whole sentences that precede all other warnings. */
+  readonly dataWarnings?: (view: StoreView, changed: ChangedService) => readonly string[];
+  /** Warns of what the dry run of a change has shown, given the states before and after it. */
+  readonly dryRunWarnings?: (
+    before: StoreView,
+    after: StoreView,
+    service: Service,
+  ) => readonly string[];
   /** Warns of settings without the expected effect, in sentences that follow the service's name. */
   readonly serviceWarnings?: (view: StoreView, changed: ChangedService) => readonly string[];
   /** Warns the client that has created or updated one service, or has planned that. */

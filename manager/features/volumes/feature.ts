@@ -17,6 +17,7 @@ import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
 import { volumeEvents } from "./monitoring/core/volume-events.js";
 import { explainVolumes } from "./operations/core/user-requests/explain-volumes.js";
 import { releaseFile } from "./operations/requests.js";
+import { dataWarnings, dryRunWarnings } from "./warnings/core/change-warnings.js";
 
 export const volumes: Feature = {
   routes: [...archiveRoutes, ...backupRoutes, ...restoreRoutes, ...volumeRoutes],
@@ -33,6 +34,8 @@ export const volumes: Feature = {
   ownOperations: operationsOnVolumes,
   checkServiceChange: checkBackupPolicies,
   releaseFile,
+  dataWarnings,
+  dryRunWarnings,
   serviceWarnings: (view, { service }) => backupWarnings(view, service),
   explainService: (service, { atMs, view }) => ({
     Circumstances: explainVolumes(view, service, atMs),

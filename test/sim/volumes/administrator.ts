@@ -1,13 +1,13 @@
 /** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
 import { Readable } from "node:stream";
 
-import { planRelocation } from "../../../manager/api/services/core/plan-relocation.js";
 import {
   planServiceCreate,
   splitSpec,
 } from "../../../manager/api/services/core/service-changes.js";
 import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
 import { beginDrain } from "../../../manager/features/drain/drains.js";
+import { planRelocation } from "../../../manager/features/volumes/api/core/plan-relocation.js";
 import {
   putRepository,
   readRepository,

@@ -6,12 +6,12 @@ import type { AwaitedMove } from "../../../../shared/records/node-operations.js"
 import type { Move } from "../../../../shared/records/volume-operation.js";
 import type { RecordWrites } from "../../../leader/operations/core/record-step.js";
 import type { PlanningInput, Step } from "../../../leader/operations/core/step.js";
-import { endedOperations } from "../../../scheduling/volumes/core/lookup/read-operations.js";
 import { operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import { initialFields, previewOperation } from "../../volumes/operations/core/request.js";
+import { endedOperations } from "../../volumes/records/core/ended-operations.js";
 
 export interface DrainInput extends PlanningInput {
   readonly newId: () => string;

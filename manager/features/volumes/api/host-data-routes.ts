@@ -4,13 +4,9 @@ import { writerFor } from "../../../api/access/client-writer.js";
 import { readCommitted } from "../../../api/api-context.js";
 import { idempotent, readJson } from "../../../api/request-input.js";
 import { type Route, route } from "../../../api/route.js";
-import {
-  fileWarnings,
-  planRelocation,
-  relocationWarnings,
-} from "../../../api/services/core/plan-relocation.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
 import { putDirectories } from "../records/write-volumes.js";
+import { fileWarnings, planRelocation, relocationWarnings } from "./core/plan-relocation.js";
 import { listHostData } from "./core/show-host-data.js";
 
 export const hostDataRoutes: readonly Route[] = [

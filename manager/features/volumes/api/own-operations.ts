@@ -1,11 +1,11 @@
 /** Shows the operations on volumes, which have records of their own, among all other operations. */
 import { asOperation } from "../../../../shared/model/volumes/volume-operation-view.js";
 import type { OwnOperations } from "../../../api/feature-rules.js";
-import { endedOperations } from "../../../scheduling/volumes/core/lookup/read-operations.js";
 import { allOperations } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import { firstKey } from "../operations/core/nodes/choose-node.js";
 import { cancelOperation } from "../operations/requests.js";
+import { endedOperations } from "../records/core/ended-operations.js";
 import { showEnded, showRunning } from "./core/show-operations.js";
 
 export const operationsOnVolumes: OwnOperations = {

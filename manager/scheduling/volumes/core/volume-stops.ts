@@ -3,17 +3,15 @@ import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
-import { type Task, waitsForHold } from "../../../../shared/model/task.js";
+import type { Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type {
   LocalBackup,
   Move,
-  Stop,
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
-import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { operationsWithStop } from "./lookup/read-operations.js";
 import { allOperations, findDistributed, findVolume, operationOf } from "./lookup/read-volumes.js";
@@ -50,13 +48,6 @@ export function describeStopped(
       return `stopped for the ${operation.operation} of volume "${volume.name}"`;
   }
   return undefined;
-}
-
-/** Whether the only tasks on the volumes are those that wait for the hold, or whose node is down. */
-export function haveStopped(view: StoreView, stop: Stop): boolean {
-  return tasksOn(view, stop.volumes).every(
-    (task) => (task.holdId === stop.holdId && waitsForHold(task)) || isOnDownNode(view, task),
-  );
 }
 
 /** The id of the hold for each task of the service that is placed on a stopped volume. */

@@ -19,15 +19,10 @@ import type { PlannedStep } from "../../../../orchestration/explain/core/planned
 import { showSteps, showWaiting } from "../../../../orchestration/explain/core/show-steps.js";
 import { SimulatedState } from "../../../../orchestration/explain/core/simulated-state.js";
 import { waitingTasks } from "../../../../orchestration/explain/core/waiting-tasks.js";
-import {
-  directoryWarnings,
-  inactiveHostWarnings,
-} from "../../../../scheduling/volumes/core/directories/directory-warnings.js";
 import type { Change } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { ServiceRules } from "../../../core/service-rules.js";
 import { changedService } from "../service-changes.js";
-import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { serviceWarnings } from "../warnings/service-warnings.js";
 
 /**
@@ -39,8 +34,9 @@ export function dryRunChange(
   change: (view: StoreView) => Change,
   simulation = new SimulatedState(input.copyState(), input.time, input.features),
 ): ServicePlan {
+  const features: readonly ServiceRules[] = input.features;
   const { serviceId, before } = applyChange(simulation, change);
-  const Warnings = serviceWarnings(simulation.view, serviceId, before, input.features);
+  const Warnings = serviceWarnings(simulation.view, serviceId, before, features);
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));
@@ -51,9 +47,8 @@ export function dryRunChange(
   assert(service !== undefined, `service ${serviceId} disappeared during the dry run`);
   if (outlook === "waiting")
     Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
-  Warnings.push(...anonymousVolumeWarnings(input.copyState(), view, service));
-  Warnings.push(...directoryWarnings(input.copyState(), view, service));
-  Warnings.push(...inactiveHostWarnings(view, service));
+  for (const { dryRunWarnings } of features)
+    Warnings.push(...(dryRunWarnings?.(input.copyState(), view, service) ?? []));
   const Obstacle = changeRefusal(view, service, before, result);
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);

@@ -9,7 +9,6 @@ import { type Service, serviceName } from "../../../../../shared/model/service.j
 import { hasSpreadEffect } from "../../../../../shared/model/spread-label.js";
 import { unmatchedSharedPaths } from "../../../../../shared/model/volumes/host-directories.js";
 import { labelWarnings } from "../../../../../shared/settings/core/check-labels.js";
-import { volumeWarnings } from "../../../../scheduling/volumes/core/placement/volume-warnings.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { ServiceRules } from "../../../core/service-rules.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
@@ -17,9 +16,6 @@ import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
 import { runWarnings } from "../checks/check-runs.js";
 import { minimumWarnings } from "../min-available.js";
-import { endedWaitWarnings } from "./anonymous-volume-warnings.js";
-import { policyWarnings } from "./policy-warnings.js";
-import { volumeOptionWarnings } from "./volume-option-warnings.js";
 
 /** @param view with the service as it was just created or updated */
 export function serviceWarnings(
@@ -31,8 +27,8 @@ export function serviceWarnings(
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
+  const changed = { service, template, before };
   const own = [
-    ...volumeOptionWarnings(view, service, before),
     ...ignoredLabels(service, template),
     ...templateWarnings(template),
     ...sharedPathWarnings(service, template),
@@ -42,14 +38,10 @@ export function serviceWarnings(
     ...readinessWarnings(view, service, template),
     ...primaryWarnings(view, service, template),
     ...runWarnings(service.frame, template),
-    ...features.flatMap(
-      (feature) => feature.serviceWarnings?.(view, { service, template, before }) ?? [],
-    ),
+    ...features.flatMap((feature) => feature.serviceWarnings?.(view, changed) ?? []),
   ];
   return [
-    ...volumeWarnings(view, id),
-    ...endedWaitWarnings(view, service, before),
-    ...policyWarnings(view, before ? [before] : []),
+    ...features.flatMap((feature) => feature.dataWarnings?.(view, changed) ?? []),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
   ];
 }

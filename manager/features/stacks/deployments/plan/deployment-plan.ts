@@ -22,9 +22,9 @@ import { hasSwitch, routeMoves, splitAtSwitch } from "../../../../../shared/mode
 import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { decodeRegistryAuth } from "../../../../api/registries/stored-auth.js";
-import { prunedVolumeWarnings } from "../../../../api/services/core/warnings/anonymous-volume-warnings.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import { routeOwners } from "../../../routes/core/claimed-routes.js";
+import { prunedVolumeWarnings } from "../../../volumes/warnings/core/anonymous-volume-warnings.js";
 import { stackContent } from "../../releases/core/stack-content.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";

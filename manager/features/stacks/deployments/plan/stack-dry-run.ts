@@ -24,7 +24,6 @@ import {
 } from "../../../../api/services/core/warnings/mount-warnings.js";
 import { contestedLookups } from "../../../../api/services/core/warnings/name-lookups.js";
 import { nameWarnings } from "../../../../api/services/core/warnings/name-warnings.js";
-import { policyWarnings } from "../../../../api/services/core/warnings/policy-warnings.js";
 import { lostParts } from "../../../../api/services/lost-parts.js";
 import { isServing } from "../../../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../../../orchestration/explain/core/explain-service.js";
@@ -38,6 +37,7 @@ import { isReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/man
 import type { StoreView } from "../../../../store/core/view.js";
 import { checkRouterObjects } from "../../../routes/check-routes.js";
 import { switchRoutes } from "../../../routes/route-owners.js";
+import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 

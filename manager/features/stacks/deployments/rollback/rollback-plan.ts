@@ -29,11 +29,11 @@ import { SECRET } from "../../../../api/lookup/core/file-kind.js";
 import { findService } from "../../../../api/lookup/core/find-object.js";
 import { hasOtherVersion, usersOf } from "../../../../api/secrets/core/rotation.js";
 import { modeOf } from "../../../../api/services/core/service-changes.js";
-import { anonymousVolumeWarnings } from "../../../../api/services/core/warnings/anonymous-volume-warnings.js";
-import { directoryWarnings } from "../../../../scheduling/volumes/core/directories/directory-warnings.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { routeOwners, stackOf } from "../../../routes/core/claimed-routes.js";
+import { anonymousVolumeWarnings } from "../../../volumes/warnings/core/anonymous-volume-warnings.js";
+import { directoryWarnings } from "../../../volumes/warnings/core/directory-warnings.js";
 import {
   hasCompleted,
   isUnstartedMigration,

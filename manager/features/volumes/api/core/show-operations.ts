@@ -14,10 +14,10 @@ import type {
   EndedOperation,
   VolumeOperation,
 } from "../../../../../shared/records/volume-operation.js";
-import { endedOperations } from "../../../../scheduling/volumes/core/lookup/read-operations.js";
 import { allOperations } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { RevertPreview } from "../../operations/core/user-requests/plan-revert.js";
+import { endedOperations } from "../../records/core/ended-operations.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;

@@ -6,7 +6,7 @@ import {
   adviseReunion,
   describeSplit,
   directorySplits,
-} from "../../../../scheduling/volumes/core/directories/directory-splits.js";
+} from "../../warnings/core/directory-splits.js";
 
 export function findSplitDirectories({
   view,

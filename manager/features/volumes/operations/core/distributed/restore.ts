@@ -16,7 +16,6 @@ import {
   servicesOnShare,
 } from "../../../../../scheduling/volumes/core/model/distributed.js";
 import type { Overwriting } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
-import { haveStopped } from "../../../../../scheduling/volumes/core/volume-stops.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { UnchangedError } from "../../../backups/core/unchanged-error.js";
 import { describeKept, end } from "../backup-log/ending.js";
@@ -26,7 +25,7 @@ import { untilConnected } from "../copies.js";
 import { memberVolumes, readyMembers, writingMembers } from "../nodes/distributed-access.js";
 import { change, perform, type Step } from "../step.js";
 import { untilRoomToLoad } from "../steps/room.js";
-import { holdIdOf, released } from "../steps/stop.js";
+import { haveStopped, holdIdOf, released } from "../steps/stop.js";
 import { type Attempt, orElsewhere, stepName } from "./attempt.js";
 import { liveSource, store, storedId } from "./back-up.js";
 import { presentContent } from "./content.js";

@@ -2,21 +2,21 @@
 import { MINUTE_MS } from "../../../../../../shared/core/time.js";
 import { minAvailable } from "../../../../../../shared/model/availability.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
+import { waitsForHold } from "../../../../../../shared/model/task.js";
 import type { HoldOrder } from "../../../../../../shared/model/volumes/volume-orders.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type {
   LocalBackup,
   Move,
+  Stop,
   VolumeOperation,
 } from "../../../../../../shared/records/volume-operation.js";
 import { fail, firstStep, waitUpTo, within } from "../../../../../leader/operations/core/step.js";
 import { minimumViolations } from "../../../../../orchestration/orchestrator/core/availability.js";
 import type { Replacement } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
-import {
-  haveStopped,
-  isBoundByMinimums,
-  tasksOn,
-} from "../../../../../scheduling/volumes/core/volume-stops.js";
+import { isBoundByMinimums, tasksOn } from "../../../../../scheduling/volumes/core/volume-stops.js";
+import { isOnDownNode } from "../../../../../store/core/task-counts.js";
+import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { change, orderEffect, perform, type Run, type Step } from "../step.js";
 import { copyParts, makeRoom, type RunWithParts } from "./parts.js";
@@ -107,4 +107,11 @@ function heldVolumes({ parts, view }: RunWithParts): ReadonlyMap<NodeId, readonl
     if (home !== undefined) held.set(home.id, [...(held.get(home.id) ?? []), volume]);
   }
   return held;
+}
+
+/** Whether the only tasks on the volumes are those that wait for the hold, or whose node is down. */
+export function haveStopped(view: StoreView, stop: Stop): boolean {
+  return tasksOn(view, stop.volumes).every(
+    (task) => (task.holdId === stop.holdId && waitsForHold(task)) || isOnDownNode(view, task),
+  );
 }

@@ -1,6 +1,6 @@
 /** The hosts, services and paths of directories, as sorted lists for messages. */
-import { parseSlot } from "../model/mounts.js";
-import type { SlotDirectory } from "./mounted-directories.js";
+import type { SlotDirectory } from "../../../../scheduling/volumes/core/directories/mounted-directories.js";
+import { parseSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
 
 export function hostsOf(all: readonly SlotDirectory[]): string {
   return listOf(all.map(({ hostname }) => hostname));

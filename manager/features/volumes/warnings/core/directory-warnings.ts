@@ -8,20 +8,23 @@ import { canonicalText } from "../../../../../shared/model/stable-hash.js";
 import { isPlaced } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
 import { pathsOverlap } from "../../../../../shared/model/volumes/host-directories.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { parseSlot } from "../model/mounts.js";
-import { describeTwoWriters, startsFirst } from "../model/start-first.js";
-import { DirectoryIndex } from "./directory-index.js";
-import { DirectoryPlacement } from "./directory-place.js";
-import { adviseReunion, describeSplit, directorySplits } from "./directory-splits.js";
-import { describeWait, directoryTies } from "./host-ties.js";
-import { hostsOf, listOf, ownersOf, pathsOf } from "./list-directories.js";
+import { DirectoryIndex } from "../../../../scheduling/volumes/core/directories/directory-index.js";
+import { DirectoryPlacement } from "../../../../scheduling/volumes/core/directories/directory-place.js";
+import {
+  describeWait,
+  directoryTies,
+} from "../../../../scheduling/volumes/core/directories/host-ties.js";
 import {
   isInUse,
   mountedDirectories,
   replicasSpread,
   type SlotDirectory,
-} from "./mounted-directories.js";
+} from "../../../../scheduling/volumes/core/directories/mounted-directories.js";
+import { parseSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { adviseReunion, describeSplit, directorySplits } from "./directory-splits.js";
+import { hostsOf, listOf, ownersOf, pathsOf } from "./list-directories.js";
+import { describeTwoWriters, startsFirst } from "./start-first.js";
 
 /**
  * @param after the state at the end of the dry run

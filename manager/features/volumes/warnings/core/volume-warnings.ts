@@ -16,11 +16,11 @@ import {
   volumesAreReplicated,
   writableVolumes,
 } from "../../../../../shared/model/volumes/local-volumes.js";
+import { knowsItsSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { volumePeers } from "../../../../scheduling/volumes/core/placement/volume-peers.js";
+import { volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { knowsItsSlot } from "../model/mounts.js";
-import { describeTwoWriters, startsFirst } from "../model/start-first.js";
-import { volumePlace } from "../volume-node.js";
-import { volumePeers } from "./volume-peers.js";
+import { describeTwoWriters, startsFirst } from "./start-first.js";
 
 /** @param view with the service as it was just created or updated */
 export function volumeWarnings(view: StoreView, id: ServiceId): string[] {

@@ -1,33 +1,33 @@
 /** Checks a user's choice of another host for services with directories or anonymous volumes. */
-import type { RelocateRequest } from "../../../../shared/docker-api/host-data.js";
+import type { RelocateRequest } from "../../../../../shared/docker-api/host-data.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
-} from "../../../../shared/errors/cluster-error.js";
-import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
-import { describeNodeState, type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { serviceName } from "../../../../shared/model/service.js";
-import { isOnNetwork } from "../../../../shared/model/volumes/host-directories.js";
-import type { DirectoriesFacts } from "../../../../shared/records/directories.js";
-import { DirectoryIndex } from "../../../scheduling/volumes/core/directories/directory-index.js";
+} from "../../../../../shared/errors/cluster-error.js";
+import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
+import { describeNodeState, type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import { serviceName } from "../../../../../shared/model/service.js";
+import { isOnNetwork } from "../../../../../shared/model/volumes/host-directories.js";
+import type { DirectoriesFacts } from "../../../../../shared/records/directories.js";
+import { findNode, findService } from "../../../../api/lookup/core/find-object.js";
+import { DirectoryIndex } from "../../../../scheduling/volumes/core/directories/directory-index.js";
 import {
   type HostTie,
   sharingOwners,
   slotsOfService,
   tiesOfOwner,
-} from "../../../scheduling/volumes/core/directories/host-ties.js";
+} from "../../../../scheduling/volumes/core/directories/host-ties.js";
 import {
   isInUse,
   mountedDirectories,
   replicasSpread,
   type SlotDirectory,
-} from "../../../scheduling/volumes/core/directories/mounted-directories.js";
-import { epochOf } from "../../../scheduling/volumes/core/directories/reported-directories.js";
-import { parseSlot, userOfSlot } from "../../../scheduling/volumes/core/model/mounts.js";
-import { isAvailable } from "../../../scheduling/volumes/core/placement/slot-placement.js";
-import { tieOfSlot, volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { findNode, findService } from "../../lookup/core/find-object.js";
+} from "../../../../scheduling/volumes/core/directories/mounted-directories.js";
+import { epochOf } from "../../../../scheduling/volumes/core/directories/reported-directories.js";
+import { parseSlot, userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { isAvailable } from "../../../../scheduling/volumes/core/placement/slot-placement.js";
+import { tieOfSlot, volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
+import type { StoreView } from "../../../../store/core/view.js";
 
 /**
  * @returns the new records, by the names of their slots

@@ -4,13 +4,20 @@ import type { NodeId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
 import { pathsOverlap } from "../../../../../shared/model/volumes/host-directories.js";
+import { DirectoryIndex } from "../../../../scheduling/volumes/core/directories/directory-index.js";
+import { DirectoryPlacement } from "../../../../scheduling/volumes/core/directories/directory-place.js";
+import {
+  relocateCommand,
+  slotsOfService,
+  tieOf,
+} from "../../../../scheduling/volumes/core/directories/host-ties.js";
+import {
+  replicasSpread,
+  type SlotDirectory,
+} from "../../../../scheduling/volumes/core/directories/mounted-directories.js";
+import { parseSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { parseSlot } from "../model/mounts.js";
-import { DirectoryIndex } from "./directory-index.js";
-import { DirectoryPlacement } from "./directory-place.js";
-import { relocateCommand, slotsOfService, tieOf } from "./host-ties.js";
 import { hostsOf, ownersOf, pathsOf } from "./list-directories.js";
-import { replicasSpread, type SlotDirectory } from "./mounted-directories.js";
 
 /** The uses of one path by the slots of one service. */
 interface ServiceDirectory {
