@@ -47,7 +47,7 @@ const NAMED_ONLY: Readonly<Record<string, readonly string[]>> = {
   "cli/one-off/run-flags.ts": ["port-forward"],
   "cli/stacks/deploy.ts": ["swarm join"],
   "cli/stacks/releases/find-releases.ts": ["service"],
-  "manager/api/access/check-service-changes.ts": ["run"],
+  "manager/features/one-off/core/check-one-off.ts": ["run"],
   "manager/features/one-off/one-off-routes.ts": ["run"],
   "manager/raft/snapshots/snapshot-stream.ts": ["swarm restore"],
   "manager/features/volumes/operations/core/request.ts": ["swarm restore"],
@@ -56,7 +56,7 @@ const NAMED_ONLY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The arguments that look like prose, and are none. */
-const EXAMPLE_ARGUMENTS = ["bash", "web"];
+const EXAMPLE_ARGUMENTS = ["bash", "report", "web"];
 
 /** Values for the expressions and placeholders that cannot be any word. */
 const SAMPLES: Readonly<Record<string, string>> = {

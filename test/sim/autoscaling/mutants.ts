@@ -159,7 +159,7 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a deployment resets the number of replicas",
-    file: "shared/model/scaling.ts",
+    file: "shared/settings/core/replica-range.ts",
     find: "isScaling ? present : frame",
     replace: "frame",
     caughtBy: RULES,
