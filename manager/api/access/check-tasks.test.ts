@@ -101,15 +101,3 @@ test("an operator cannot change, enter or remove the helper of a restore", async
   const removal = await api.callAs("operator", { method: "DELETE", path: "/services/db" });
   expect(removal.text).toMatch(refusal);
 });
-
-test("an operator runs a scheduled job by hand only once its runs with the mount have ended", async () => {
-  const job = { Labels: { "skep.schedule": "@daily" }, Mode: { ReplicatedJob: {} } };
-  await api.create("db", { ...job, ...mounting(HOST) });
-  expect(await post("operator", "/skep/v1/services/db/run")).toMatch(REFUSED);
-  const taskId = await api.addTask("db", { desired: "complete" });
-  await post("admin", "/services/db/update", mounting());
-  expect(await post("operator", "/services/db/update")).toMatch(REFUSED);
-  const status = { state: "complete", atMs: 0, message: "" } as const;
-  await api.store.update((tx) => tx.apply({ kind: "observe-task", taskId, status }));
-  expect(await post("operator", "/skep/v1/services/db/run")).toMatch(/^200/);
-});

@@ -23,6 +23,7 @@ import type { StoreView } from "../../../store/core/view.js";
 const LABELS = AUTOSCALE.labels;
 /** The load must be able to exceed the target by more than the tolerance of 10 %. */
 const CPU_TARGET_MAX = 85;
+
 /** @throws InvalidArgumentError */
 export function checkAutoscaling(spec: ServiceSpec): void {
   const { Labels: labels = {} } = spec;
