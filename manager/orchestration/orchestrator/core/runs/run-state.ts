@@ -1,6 +1,6 @@
 /**
- * The stored runs of a job: which may begin beside others, and which are remembered. Features decide
- * when a run begins.
+ * The stored runs of a job: which may overlap, which are remembered, and when the next is due. Only
+ * features begin runs.
  */
 import { cronProblem, nextTimeMs } from "../../../../../shared/model/cron.js";
 import {
