@@ -1,84 +1,24 @@
 /** What the loops of a leader do with the tasks of a volume that an operation stops. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
 import { haveStopped } from "../../manager/features/volumes/operations/core/steps/stop.js";
 import { putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import { endpointsOfService } from "../../manager/networks/state/core/service-endpoints.js";
 import { describeStop } from "../../manager/orchestration/orchestrator/core/stop-slot.js";
-import {
-  allVolumes,
-  findVolume,
-} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { findVolume } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
 import { holdsByNode } from "../../manager/scheduling/volumes/core/volume-stops.js";
-import { createRecord, removeRecord } from "../../manager/store/records/write-records.js";
-import type { Transaction } from "../../manager/store/store-access.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
-import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
-import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { BACKUP_HELPER_LABEL } from "../../shared/model/backup.js";
 import { isTerminal } from "../../shared/model/task-state.js";
-import type { LocalBackup, Stop } from "../../shared/records/volume-operation.js";
-import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
-import { sampleNode } from "../samples/objects.js";
-import { sampleNetwork } from "../store/samples.js";
 import { editSpec } from "./service-options.js";
-import { World } from "./world.js";
+import { end, NETWORK, report, startWith, stop, write } from "./stopped-volume.js";
+import type { World } from "./world.js";
 
-const NETWORK = sampleNetwork("app");
 const ON_NETWORK = { TaskTemplate: { Networks: [{ Target: NETWORK.id }] } };
 const STOPPED = 'n1 stopped for the backup of volume "data"';
 const FULL = { Disk: { Full: "the disk is full" } };
-
-/** The service `db` has the volume `data`. Each of two nodes has one CPU. */
-async function startWith(options: Record<string, string>, more: ServiceSpec = {}): Promise<World> {
-  const world = await World.start("stops");
-  onTestFinished(() => world.stop());
-  const release = { Version: "1", StateFormat: STATE_FORMAT };
-  for (const id of ["n1", "n2"]) {
-    const node = sampleNode({ id, release, nanoCpus: 1e9, networkPlugins: ["overlay"] });
-    await world.change({ kind: "create-node", node });
-    await report(world, id, { Volumes: {}, VolumeDetails: {} });
-  }
-  await world.change({ kind: "create-network", network: NETWORK });
-  await world.createService(
-    editSpec({ Name: "db", ...more }, { image: "v1", volume: "data", ...options }),
-  );
-  await world.wait(SECOND_MS);
-  return world;
-}
-
-function report(world: World, id: string, more: NodeDescription): Promise<void> {
-  const { description, id: nodeId, status } = world.node(id);
-  return world.change({
-    kind: "observe-node",
-    nodeId,
-    status,
-    description: { ...description, ...more },
-  });
-}
-
-async function write(world: World, update: (tx: Transaction) => unknown): Promise<void> {
-  await Promise.all([world.store.update((tx) => void update(tx)), world.wait(2)]);
-}
-
-/** Stops the volume that is on n1. */
-async function stop(world: World, holdId = "h"): Promise<LocalBackup & { stop: Stop }> {
-  const volumes = allVolumes(world.view)
-    .filter((one) => currentCopy(one)?.nodeId === "n1")
-    .map(({ key }) => key);
-  const { epoch } = world.view.cluster()!;
-  const request = { id: "o", operation: "backup", by: "user", startedAtMs: 0, step: "" } as const;
-  const operation = { ...request, epoch, named: volumes, volumes, stop: { holdId, volumes } };
-  await write(world, (tx) =>
-    createRecord(tx, { kind: "volume-operation", key: "o", facts: operation }),
-  );
-  return operation;
-}
-
-function end(world: World): Promise<void> {
-  return write(world, (tx) => removeRecord(tx, "volume-operation", "o"));
-}
 
 /** The tasks that have not ended after that time. */
 async function after(world: World, ms: number, name = "db"): Promise<string[]> {
@@ -201,33 +141,6 @@ test.each([
     .find(({ status }) => !isTerminal(status.state));
   const { networks } = endpointsOfService(world.view, world.service("db").id);
   expect(networks.get(NETWORK.id)?.services?.[0]?.backends).toEqual(task!.addresses![0]!.addresses);
-});
-
-test.each([
-  ["is running", 59.5, ["completed"]],
-  ["falls due", 70, ["completed", "completed"]],
-])("a run that %s waits for the stop, beyond its timeout", async (_name, seconds, expected) => {
-  const Labels = {
-    "skep.schedule": "* * * * *",
-    "skep.schedule.timeout": "10s",
-    "skep.schedule.overlap": "replace",
-  };
-  const world = await startWith(
-    { mode: "replicated-job", image: "once", restart: "none" },
-    { Labels },
-  );
-  await world.wait(seconds * SECOND_MS);
-  await stop(world);
-  await world.wait(3.5 * MINUTE_MS);
-  const states = () =>
-    world
-      .service("db")
-      .schedule!.runs.map(({ state }) => state)
-      .filter((state) => state !== "skipped");
-  expect(states().at(-1)).toBe("running");
-  await end(world);
-  await world.wait(2 * SECOND_MS);
-  expect(states()).toEqual(expected);
 });
 
 test("the helper of a backup runs on a node that is drained and full", async () => {
