@@ -27,7 +27,7 @@ export interface ServingParts {
   readonly ofLeader: readonly { serveOn(server: Pick<RpcServer, "unary">): void }[];
   readonly ofFeatures: readonly ManagerPart[];
   readonly dispatcher: Dispatcher;
-  /** Agents open these streams when this manager asks for logs or containers. */
+  /** Agents open its streams when this manager asks for logs or containers. */
   readonly nodeAccess: NodeAccess;
   readonly membership: MembershipService;
   readonly catchUp: () => Promise<void>;

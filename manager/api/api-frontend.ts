@@ -55,7 +55,7 @@ export interface ApiFrontendOptions {
   readonly attachments?: AttachmentHandler;
   readonly diskUsage?: DiskUsageHandler;
   /** The handlers of features. */
-  readonly handlers?: readonly RequestHandler[];
+  readonly ofFeatures?: readonly RequestHandler[];
   /** Handles requests about containers of tasks on any host. */
   readonly taskContainers?: TaskContainerHandler;
   readonly monitoring?: MonitoringHandler;
@@ -174,15 +174,9 @@ export class ApiFrontend {
     response: ServerResponse,
     { path, version }: VersionedPath,
   ): void {
-    const { attachments, diskUsage, events, monitoring, own, passThrough, engineHeaders } =
-      this.#options;
-    const handlers = [
-      monitoring,
-      attachments,
-      diskUsage,
-      events,
-      ...(this.#options.handlers ?? []),
-    ];
+    const { attachments, diskUsage, events, monitoring, ofFeatures = [] } = this.#options;
+    const { engineHeaders, own, passThrough } = this.#options;
+    const handlers = [monitoring, attachments, diskUsage, events, ...ofFeatures];
     const handler = handlers.find((candidate) => candidate?.accepts(request.method, path));
     if (handler !== undefined) {
       this.#limitDiscarding(request, response);

@@ -116,7 +116,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         distributionHeaders(request, path, host);
       const server = new ApiFrontend({
         diskUsage,
-        handlers: options.features.flatMap(({ handler }) => handler?.(context) ?? []),
+        ofFeatures: options.features.flatMap(({ handler }) => handler?.(context) ?? []),
         own,
         rules,
         passThrough,

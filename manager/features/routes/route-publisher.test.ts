@@ -10,10 +10,12 @@ import {
   sampleTask,
 } from "../../../test/samples/objects.js";
 import { testLogger } from "../../../test/setup/bug-watch.js";
+import { FeatureMemory } from "../../leader/core/feature-memory.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { routersHealth } from "./core/healthy-routers.js";
-import { RoutePublisher } from "./route-publisher.js";
+import { ROUTERS } from "./memory.js";
+import { publishRoutes, RoutePublisher } from "./route-publisher.js";
 import { planRouter } from "./router-service.js";
 
 function routed(id: string, routes: string): Change {
@@ -101,4 +103,18 @@ test("a router is unhealthy by its report, and from its order to stop, but still
   expect(reason()).toBe("it is about to stop");
   await apply(routed("api", "api.test:80"));
   expect(tables.get("edge")).toMatchObject({ routes: { length: 2 }, drainDelayMs: 20_000 });
+});
+
+test("a manager knows the reports of routers only until its term ends", () => {
+  const clock = new ManualClock();
+  const { store } = createMemoryStore({ clock });
+  const memory = new FeatureMemory();
+  const publisher = publishRoutes(
+    { store, clock, logger: testLogger, sessions: new Map() },
+    memory,
+  );
+  expect(memory.find(ROUTERS)?.routes).toEqual([]);
+  expect(new FeatureMemory().find(ROUTERS)).toBeUndefined();
+  publisher.close();
+  expect(memory.find(ROUTERS)).toBeUndefined();
 });

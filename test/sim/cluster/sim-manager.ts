@@ -53,7 +53,6 @@ export interface Term {
   readonly clock: ProcessClock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly dispatcher: Dispatcher;
   readonly memory: FeatureMemory;
   readonly taskLoops: TaskLoops;
 }
@@ -142,7 +141,6 @@ export class SimManager implements Listener {
           clock: process,
           random: ids.fork("more"),
           logger,
-          dispatcher,
           memory,
           taskLoops,
         });
