@@ -4,6 +4,7 @@
  */
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import type { Clock } from "../../shared/ports/clock.js";
 import type { Command, CommandGroup, Example } from "../command.js";
 import type { Client } from "../daemon/client.js";
 
@@ -15,7 +16,7 @@ export interface CliFeature {
   /** What commands do not do, by their paths: see `help/caveats.ts`. */
   readonly caveats?: Readonly<Record<string, string>>;
   /** Asks the cluster for the feature's part of `skep status`. */
-  readonly readSafeguard?: (client: Client, wallMs: number) => Promise<Safeguard>;
+  readonly readSafeguard?: (client: Client, clock: Clock) => Promise<Safeguard>;
   /** Returns what `skep service ls` adds to the numbers of replicas, by the ids of the services. */
   readonly readReplicaNotes?: (
     client: Client,

@@ -1,6 +1,5 @@
 /** `--help`: usage, flags and subcommands, wrapped to the width of the terminal. */
-import type { Command } from "../command.js";
-import type { Example } from "../command.js";
+import type { Command, Example } from "../command.js";
 import type { Flag, FlagSet } from "../flags/flag.js";
 import { wrap, wrapMessage } from "../output/wrap.js";
 import { caveatOf } from "./caveats.js";

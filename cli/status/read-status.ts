@@ -86,7 +86,7 @@ async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
     client.request("GET /skep/v1/overview/hosts"),
     client.request("GET /skep/v1/overview/stacks"),
     client.request("GET /skep/v1/backups"),
-    readSafeguards(client, clock.wallMs()),
+    readSafeguards(client, clock),
     // These only serve the hints, so their failure must not make the state unknown.
     unless("failed", client.request("GET /skep/v1/volumes")),
     unless("failed", client.request("GET /skep/v1/webhooks")),
@@ -108,9 +108,9 @@ async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
   return { status, safeguards };
 }
 
-function readSafeguards(client: Client, wallMs: number): Promise<Safeguard[]> {
+function readSafeguards(client: Client, clock: Clock): Promise<Safeguard[]> {
   return Promise.all(
-    CLI_FEATURES.flatMap(({ readSafeguard }) => readSafeguard?.(client, wallMs) ?? []),
+    CLI_FEATURES.flatMap(({ readSafeguard }) => readSafeguard?.(client, clock) ?? []),
   );
 }
 

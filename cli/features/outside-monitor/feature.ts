@@ -26,6 +26,6 @@ export const outsideMonitor: CliFeature = {
     "webhook create":
       "A cluster without a leader sends nothing, so a webhook does not report that the whole cluster is down (see `skep monitor set`).",
   },
-  readSafeguard: async (client, wallMs) =>
-    (await import("./safeguard.js")).readMonitor(client, wallMs),
+  readSafeguard: async (client, clock) =>
+    (await import("./safeguard.js")).readMonitor(client, clock),
 };

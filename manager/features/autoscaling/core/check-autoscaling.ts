@@ -2,10 +2,10 @@
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import {
+  AUTOSCALE,
   type AutoscaleSettings,
   autoscaleSettings,
 } from "../../../../shared/features/autoscaling/core/settings.js";
-import { AUTOSCALE } from "../../../../shared/features/autoscaling/core/settings.js";
 import { requestedMinimum } from "../../../../shared/model/availability.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import { AUTOSCALING_FORMAT, replicaCount } from "../../../../shared/model/scaling.js";
