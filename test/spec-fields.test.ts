@@ -75,7 +75,7 @@ const READERS: Readonly<Record<string, RegExp>> = {
   "Service.TaskTemplate.ContainerSpec.Privileges.Seccomp.Profile": /container-config/,
   "Service.TaskTemplate.Resources.Reservations": /model\/(generic-)?resources/,
   "Service.TaskTemplate.RestartPolicy": /^manager\/orchestration\/orchestrator/,
-  "Service.TaskTemplate.Placement": /^manager\/orchestration\/scheduler|platform/,
+  "Service.TaskTemplate.Placement": /^manager\/scheduling\/core|platform/,
   "Service.TaskTemplate.ForceUpdate": /stack-plan/,
   "Service.TaskTemplate.Networks": /^manager\/networks\/state|model\/network/,
   "Service.Networks": /^manager\/networks\/state|model\/network/,
@@ -84,7 +84,7 @@ const READERS: Readonly<Record<string, RegExp>> = {
   "Service.Mode": /^manager\/orchestration\/orchestrator|model\/service/,
   "Service.UpdateConfig": /updater/,
   "Service.RollbackConfig": /updater/,
-  "Service.EndpointSpec": /^manager\/orchestration\/allocator/,
+  "Service.EndpointSpec": /^manager\/allocation/,
   Network: /networks\/core\/(network-changes|show-network)/,
   Node: /^manager\/orchestration\/orchestrator|model\/(node|constraint)/,
   Secret: /file-changes|file-routes/,
@@ -96,7 +96,7 @@ const READERS: Readonly<Record<string, RegExp>> = {
   "Swarm.Orchestration": /^manager\/orchestration/,
   "Swarm.Raft": /cluster-settings/,
   "Swarm.Dispatcher": /^manager\/dispatcher|liveness-limits/,
-  "Swarm.CAConfig": /^manager\/trust\/ca/,
+  "Swarm.CAConfig": /^manager\/certificates\/ca/,
   "Swarm.EncryptionConfig": /update-swarm/,
 };
 
