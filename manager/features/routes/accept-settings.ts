@@ -35,7 +35,7 @@ export function acceptRouterSettings(view: StoreView, spec: CompleteSwarmSpec): 
  * @throws InvalidArgumentError
  */
 function checkedSpec(view: StoreView, spec: CompleteSwarmSpec): CompleteSwarmSpec {
-  const labels = spec.Labels ?? {};
+  const labels = spec.Labels;
   const changed = changedLabels(view.cluster()?.spec, spec);
   for (const setting of ROUTER.settings) {
     const problem = changed[setting.label] && problemOf(view, setting, spec);
