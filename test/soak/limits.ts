@@ -9,10 +9,10 @@ export const NOTICE_MS = patienceMs(MINUTE_MS);
 /** Its goal from the first failure of a release that was ready until its undo (`bench release`). */
 export const UNDO_MS = patienceMs(MINUTE_MS);
 /**
- * From giving up a primary that still runs until orders succeed again. Skep has no goal for this. The recipe
- * waits 5 s for the node, and the primary then shuts down cleanly.
+ * From a node being down until orders succeed again, if nothing is ready to take over. Skep has no goal for this.
+ * A primary that still runs gets 5 s and a clean shutdown, and an application without another replica has to start.
  */
-export const HANDOVER_MS = patienceMs(15 * SECOND_MS);
+export const TAKEOVER_MS = patienceMs(15 * SECOND_MS);
 /** From the return of a host until what had to wait for it serves again. Skep has no goal for this. */
 export const RECOVERY_MS = patienceMs(45 * SECOND_MS);
 /** A command, an operation or an answer of the managers that takes longer is stuck. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { type Span, TRAFFIC, withFailover } from "../evidence.js";
-import { FAILOVER_MS, HANDOVER_MS, NOTICE_MS, RECOVERY_MS } from "../limits.js";
+import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS, TAKEOVER_MS } from "../limits.js";
 import { HOSTS } from "../site/hosts.js";
 import { nameOf, ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
@@ -64,7 +64,9 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
   evidence.faults.push(span);
   const wasWhole = observer.wholeHosts.includes(host);
-  const hadPrimary = observer.hostOf.primary === host;
+  const keepsPrimary = fault.keepsContainers === true && observer.hostOf.primary === host;
+  const hadAllServers =
+    absent.includes(host) && observer.serverHosts.every((name) => name === host);
   const hadUploads = absent.includes(observer.hostOf.uploads);
 
   const [start, end] = await hosts.alone(absent, async () => {
@@ -88,8 +90,8 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   if (fault.refuses === "failover")
     for (const change of [start, end]) evidence.excuse(TRAFFIC, "some", withFailover(change));
   else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
-  if (fault.keepsContainers && hadPrimary && downMs > whole.fromMs)
-    evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + HANDOVER_MS });
+  if ((keepsPrimary || hadAllServers) && downMs > whole.fromMs)
+    evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + TAKEOVER_MS });
 
   const lengthMs = whole.untilMs - whole.fromMs;
   if (lengthMs >= (fault.toleratedS ?? 0) * SECOND_MS) {

@@ -6,7 +6,7 @@ import { systemClock } from "../../../shared/ports/system-clock.js";
 import type { Absence, Evidence } from "../evidence.js";
 import type { Hosts } from "./hosts.js";
 import type { Managers } from "./managers.js";
-import { FILES } from "./stacks.js";
+import { FILES, SHOP } from "./stacks.js";
 
 export const ROLES = ["leader", "primary", "uploads"] as const;
 export type Role = (typeof ROLES)[number];
@@ -20,6 +20,8 @@ export class Observer {
   readonly hostOf: Record<Role, string> = { leader: "", primary: "", uploads: "" };
   /** Ready hosts on which every task that should run is ready. */
   wholeHosts: readonly string[] = [];
+  /** The hosts with a ready task that takes orders. */
+  serverHosts: readonly string[] = [];
   /** No task on a ready host is still starting. */
   isWhole = false;
   /** When the look began that gave `wholeHosts`. */
@@ -81,6 +83,9 @@ export class Observer {
     this.wholeHosts = ready
       .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
       .map((id) => names.get(id) ?? id);
+    this.serverHosts = due
+      .filter((task) => task.Name?.startsWith(`${SHOP.server}.`) && !unready.includes(task))
+      .map(({ NodeID = "" }) => names.get(NodeID) ?? NodeID);
     for (const { ID, Spec } of nodes) {
       const members = due.filter(
         (task) => task.NodeID === ID && MEMBER.test(task.Name ?? "") && !unready.includes(task),
