@@ -11,7 +11,6 @@ import type { UnlockKeyResponse } from "../../../shared/docker-api/swarm-spec.js
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { unless } from "../../optional-answer.js";
 import { missingTasks, nodeProblem } from "../core/cluster-health.js";
-import { quorumRefusal, readyCounts } from "../core/plan-reboot.js";
 import type { Drain } from "../drain/drain.js";
 import { type Fleet, get } from "../fleet.js";
 import { COMMAND_LOG, READ_BOOT_ID, reboot, runUserCommand } from "../host-scripts.js";
@@ -20,6 +19,7 @@ import { messageOf } from "../progress.js";
 import { nameOf } from "../running-cluster.js";
 import type { SshHost } from "../ssh-host.js";
 import { laggingManagers } from "../upgrade-state.js";
+import { quorumRefusal, readyCounts } from "./core/plan-reboot.js";
 import type { Lease } from "./lease.js";
 
 /** `ufw limit` refuses the sixth login in 30 s. */

@@ -8,19 +8,19 @@ import type { Context } from "../../daemon/contexts.js";
 import { compareNaturally } from "../../output/human.js";
 import { nodeProblem, serviceProblem } from "../core/cluster-health.js";
 import { describeDrain, interruptions } from "../core/describe-drain.js";
-import {
-  canBeRebalanced,
-  progressToContinue,
-  quorumRefusal,
-  quorumWarning,
-  rankOf,
-} from "../core/plan-reboot.js";
 import { Drain, type DrainOptions } from "../drain/drain.js";
 import { type ClusterState, type Fleet, refuseFor } from "../fleet.js";
 import { BOOT_ID_FILE } from "../host-scripts.js";
 import { Managers } from "../managers.js";
 import { resolveHost, withRejoined } from "../named-hosts.js";
 import { findCluster, type FoundCluster, nameOf } from "../running-cluster.js";
+import {
+  canBeRebalanced,
+  progressToContinue,
+  quorumRefusal,
+  quorumWarning,
+  rankOf,
+} from "./core/plan-reboot.js";
 import { commandDigest, readBootId, takeTurn, type Target, type TurnOptions } from "./host-turn.js";
 import { Lease, readIdleReboot } from "./lease.js";
 

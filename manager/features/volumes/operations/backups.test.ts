@@ -11,7 +11,7 @@ import {
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { COMMAND_BYTES_MAX } from "../../../store/limits.js";
 import { bounded } from "./core/backup-log/log-limits.js";
-import { isOverdue } from "./core/schedules/schedule.js";
+import { isOverdue } from "./core/due-backups/schedule.js";
 import { cancelOperation } from "./requests.js";
 
 const STOP = { stop: "30s", keep: "all" };

@@ -29,12 +29,12 @@ import { findRestoredCopy, type RestoredCopy } from "../../backups/core/restored
 import { lastFailure } from "../../operations/core/backup-log/failures.js";
 import { firstVerificationOf } from "../../operations/core/backup-log/first-verification.js";
 import { uncertainContentReason } from "../../operations/core/distributed/content.js";
-import { recoveryOf } from "../../operations/core/replace/recovery.js";
 import {
   isOverdue,
   nextBackupMs,
   policyInEffect,
-} from "../../operations/core/schedules/schedule.js";
+} from "../../operations/core/due-backups/schedule.js";
+import { recoveryOf } from "../../operations/core/replace/recovery.js";
 import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 

@@ -11,7 +11,7 @@ import {
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { lastFailure } from "../../operations/core/backup-log/failures.js";
-import { isOverdue, policyInEffect } from "../../operations/core/schedules/schedule.js";
+import { isOverdue, policyInEffect } from "../../operations/core/due-backups/schedule.js";
 
 export function backupMetrics(
   leader: Pick<LeaderFigures, "view"> | undefined,

@@ -33,7 +33,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { isLasting, lastFailure } from "../../operations/core/backup-log/failures.js";
 import { volumeOf } from "../../operations/core/copies.js";
 import { doubtAbout } from "../../operations/core/distributed/content.js";
-import { isOverdue, policyInEffect } from "../../operations/core/schedules/schedule.js";
+import { isOverdue, policyInEffect } from "../../operations/core/due-backups/schedule.js";
 
 export const BACKUP_PROBLEM_KINDS = [
   "backup.repository",

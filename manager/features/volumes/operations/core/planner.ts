@@ -38,12 +38,12 @@ import { planAttempt } from "./distributed/attempt.js";
 import { planDistributedBackup } from "./distributed/back-up.js";
 import { planHolders } from "./distributed/content.js";
 import { planDistributedRestore } from "./distributed/restore.js";
+import { planSchedule, withVerification } from "./due-backups/schedule.js";
+import { planArchive } from "./due-backups/watch-archive.js";
 import { planFailback } from "./replace/failback.js";
 import { planHandover } from "./replace/handover.js";
 import { planRecovery } from "./replace/recovery.js";
 import { planReplacement } from "./replace/replace.js";
-import { planSchedule, withVerification } from "./schedules/schedule.js";
-import { planArchive } from "./schedules/watch-archive.js";
 import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
-import type { DrainPlan, RebootTurn } from "../../../shared/docker-api/maintenance.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
-import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { missingTasks } from "./cluster-health.js";
+import type { DrainPlan, RebootTurn } from "../../../../shared/docker-api/maintenance.js";
+import type { Node } from "../../../../shared/docker-api/node-spec.js";
+import type { RaftReport } from "../../../../shared/docker-api/raft-report.js";
+import type { Service } from "../../../../shared/docker-api/service-spec.js";
+import { missingTasks } from "../../core/cluster-health.js";
 import {
   canBeRebalanced,
   progressToContinue,

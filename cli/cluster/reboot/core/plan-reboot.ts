@@ -1,15 +1,15 @@
 /** The decisions of `cluster reboot`: the remaining hosts, their order, and when a host may go. */
-import { DAY_MS, SECOND_MS } from "../../../shared/core/time.js";
+import { DAY_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type {
   DrainPlan,
   RebootProgress,
   RebootStatus,
-} from "../../../shared/docker-api/maintenance.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
-import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { writtenMount } from "../../../shared/model/default-order.js";
-import { quorumOf } from "../../../shared/model/quorum.js";
+} from "../../../../shared/docker-api/maintenance.js";
+import type { Node } from "../../../../shared/docker-api/node-spec.js";
+import type { RaftReport } from "../../../../shared/docker-api/raft-report.js";
+import type { Service } from "../../../../shared/docker-api/service-spec.js";
+import { writtenMount } from "../../../../shared/model/default-order.js";
+import { quorumOf } from "../../../../shared/model/quorum.js";
 
 /**
  * An older run is not continued, or a later reboot would skip the hosts that a forgotten run has
