@@ -81,7 +81,7 @@ export class Manager implements ApiManager {
   readonly #autolock: Autolock;
   readonly #keyConfirmation: KeyConfirmation;
   readonly #closing = new AbortController();
-  /** Those of the current term, or of the last one. */
+  /** The loops of tasks of the current term, or of the last one. */
   #taskLoops: TaskLoops | undefined;
   #started = false;
   #knownManagers = "";

@@ -1,4 +1,4 @@
-/** How a feature sends its own state to agents, and receives their reports of it. */
+/** The dispatcher's narrow interface to routes, which send their table to agents and receive the routers' reports. */
 import type { NodeId } from "../../shared/model/ids.js";
 import type { RouterReport } from "../../shared/model/route-table.js";
 import type { RevisionTraffic } from "../../shared/model/traffic.js";

@@ -1,4 +1,4 @@
-/** All features. The core imports none of them: it gets this list from whoever starts it. */
+/** All features. The core imports none of them: `manager.ts` and `skepd` hand it this list. */
 import { autoscaling } from "./autoscaling/feature.js";
 import { dashboard } from "./dashboard/feature.js";
 import { drain } from "./drain/feature.js";

@@ -60,6 +60,21 @@ test("a rollback to a revision with a volume is refused", async () => {
   expect(await refusal("service rollback --detach --to 1 web")).toContain("its own data");
 });
 
+test("a manager of an earlier release prevents an update, but no rollback", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  const { refusal, succeed } = checkedCommands((line) => swarm.skep(line));
+  await succeed(`${CREATE} ${SCALING} app`);
+  await succeed(`${UPDATE} --env-add A=1 web`);
+  await swarm.api.store.update((tx) => {
+    const { description, id: nodeId, status } = tx.view.node(swarm.api.managerId)!;
+    const Release = { Version: "0.4.0", StateFormat: 9 };
+    tx.apply({ kind: "observe-node", nodeId, status, description: { ...description, Release } });
+    tx.apply({ kind: "set-manager", nodeId, manager: { memberId: "1.0", address: "" } });
+  });
+  expect(await refusal(`${UPDATE} --env-add A=2 web`)).toContain("newer release");
+  await succeed("service rollback --detach web");
+});
+
 test("`service scale` sets the number within the bounds, and says what follows", async () => {
   await using swarm = await SimulatedSwarm.start();
   const skep = (line: string) => swarm.skep(line);

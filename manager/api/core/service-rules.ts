@@ -9,6 +9,8 @@ import type { StoreView } from "../../store/core/view.js";
 export interface ServiceRules {
   /** Refuses a completed spec that is invalid in any state of the cluster. */
   readonly checkSpec?: (spec: ServiceSpec) => void;
+  /** Refuses the return to a revision. The spec has that revision's template and the present settings. */
+  readonly checkRevision?: (spec: ServiceSpec) => void;
   /** Warns of what a change does to the service's data, in whole sentences that precede all other warnings. */
   readonly dataWarnings?: (view: StoreView, changed: ChangedService) => readonly string[];
   /** Warns of what the dry run of a change has shown, given the states before and after it. */

@@ -144,7 +144,7 @@ export function readServiceRollback(
       ...service.frame,
       TaskTemplate: view.revision(service.id, revision)?.template ?? {},
     };
-    for (const feature of features) feature.checkSpec?.(spec);
+    for (const feature of features) feature.checkRevision?.(spec);
     if (!allowsOutdatedVolumes(request))
       checkVolumesAreCurrent(view, service, { frame: service.frame, revision }, atMs);
     return checkedRollback(view, change);

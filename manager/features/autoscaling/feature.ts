@@ -2,7 +2,7 @@
 import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { autoscalingRoutes } from "./autoscaling-routes.js";
-import { checkAutoscaling, checkScalingChange } from "./core/check-autoscaling.js";
+import { checkAutoscaling, checkManualScale } from "./core/check-autoscaling.js";
 import { findScalingLimits } from "./core/scaling-limits.js";
 import { scalingMetrics } from "./core/scaling-metrics.js";
 import {
@@ -19,7 +19,11 @@ export const autoscaling: Feature = {
   metrics: [scalingMetrics],
   loadPart: async () => (await import("./manager-part.js")).createPart,
   checkSpec: checkAutoscaling,
-  checkServiceChange: checkScalingChange,
+  checkRevision: checkAutoscaling,
+  checkServiceChange(_view, after, before) {
+    // A write that leaves the spec alone, such as a rebalance, keeps the stored frame.
+    if (after.frame !== before?.frame) checkManualScale(after.frame);
+  },
   serviceWarnings: (_view, { before, service }) => [
     ...stoppedScalingWarnings(service),
     ...endedScalingWarnings(service, before),

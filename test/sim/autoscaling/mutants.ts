@@ -209,8 +209,8 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   {
     name: "`service scale` leaves the bounds of replicas",
     file: CHECKS,
-    find: "  checkManualScale(frame);",
-    replace: "",
+    find: "replicas >= min && replicas <= max",
+    replace: "true",
     caughtBy: COMMANDS,
   },
   {

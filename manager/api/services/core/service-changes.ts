@@ -22,6 +22,7 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
+import { AUTOSCALING_FORMAT } from "../../../../shared/model/scaling.js";
 import {
   ADDRESS_JOB_FORMAT,
   isAddressJob,
@@ -75,6 +76,7 @@ export function planServiceCreate(
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
   if (isAddressJob(frame)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
+  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
   checkAddressesKnown(view, frame, undefined);
@@ -118,6 +120,7 @@ export function planServiceUpdate(
   if (modeOf(frame) !== modeOf(service.frame)) {
     throw new UnimplementedError("service mode change is not allowed");
   }
+  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
   checkScheduleChange(view, service, frame);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, service.frame);

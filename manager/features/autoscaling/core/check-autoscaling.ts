@@ -8,17 +8,15 @@ import {
 } from "../../../../shared/features/autoscaling/core/settings.js";
 import { requestedMinimum } from "../../../../shared/model/availability.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { AUTOSCALING_FORMAT, replicaCount } from "../../../../shared/model/scaling.js";
+import { replicaCount } from "../../../../shared/model/scaling.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { serviceName } from "../../../../shared/model/service.js";
 import {
   localVolumes,
   VOLUMES_STAY_LABEL,
   volumesAreReplicated,
   volumesStay,
 } from "../../../../shared/model/volumes/local-volumes.js";
-import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
-import type { StoreView } from "../../../store/core/view.js";
 
 const LABELS = AUTOSCALE.labels;
 /** The load must be able to exceed the target by more than the tolerance of 10 %. */
@@ -90,18 +88,11 @@ function howToAdd(id: keyof typeof AUTOSCALE.rows): string {
   return `add --${flag}, or ${key} to x-autoscale`;
 }
 
-/** @throws InvalidArgumentError, FailedPreconditionError */
-export function checkScalingChange(view: StoreView, { frame }: Service, before?: Service): void {
-  if (frame === before?.frame || autoscaleSettings(frame) === undefined) return;
-  checkReadableByManagers(view, AUTOSCALING_FORMAT);
-  checkManualScale(frame);
-}
-
 /**
  * Only a number that a client has chosen by hand can be out of bounds.
  * @throws InvalidArgumentError the autoscaler would take the number back
  */
-function checkManualScale(frame: ServiceFrame): void {
+export function checkManualScale(frame: ServiceFrame): void {
   const settings = autoscaleSettings(frame);
   const replicas = replicaCount(frame);
   if (settings === undefined || replicas === 0) return;
