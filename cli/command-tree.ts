@@ -229,7 +229,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     kind: "group",
     name: "service",
     summary: "Manage services",
-    load: async () => (await import("./commands/service.js")).loadServiceCommands(),
+    load: async () => (await import("./commands/service.js")).SERVICE_COMMANDS,
   },
   {
     kind: "group",

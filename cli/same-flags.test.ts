@@ -83,6 +83,7 @@ const ADDED = [
   "service history",
   "service rebalance",
   "service relocate",
+  "service run",
   "service stats",
   "top",
   "service plan",
@@ -193,10 +194,9 @@ test("every additional command is listed in ADDED", async () => {
 
 async function commandsOfFeatures(): Promise<string[]> {
   const paths: string[] = [];
-  for (const { groups = [], loadServiceCommands } of CLI_FEATURES) {
+  for (const { groups = [] } of CLI_FEATURES) {
     for (const group of groups)
       paths.push(...(await group.load()).map(({ name }) => `${group.name} ${name}`));
-    paths.push(...((await loadServiceCommands?.()) ?? []).map(({ name }) => `service ${name}`));
   }
   return paths;
 }

@@ -1,6 +1,5 @@
 /** `skep service`: manages services. */
 import type { Subcommand } from "../command.js";
-import { CLI_FEATURES } from "../features/features.js";
 import { abortCommand, promoteCommand } from "./service/canaries.js";
 import { createCommand } from "./service/create.js";
 import { explainCommand } from "./service/explain.js";
@@ -14,11 +13,12 @@ import { rebalanceCommand } from "./service/rebalance.js";
 import { relocateCommand } from "./service/relocate.js";
 import { removeCommand } from "./service/rm.js";
 import { rollbackCommand } from "./service/rollback.js";
+import { runCommand } from "./service/run.js";
 import { scaleCommand } from "./service/scale.js";
 import { statsCommand } from "./service/stats.js";
 import { updateCommand } from "./service/update.js";
 
-const CORE_COMMANDS: readonly Subcommand[] = [
+export const SERVICE_COMMANDS: readonly Subcommand[] = [
   abortCommand,
   createCommand,
   explainCommand,
@@ -33,14 +33,8 @@ const CORE_COMMANDS: readonly Subcommand[] = [
   relocateCommand,
   removeCommand,
   rollbackCommand,
+  runCommand,
   scaleCommand,
   statsCommand,
   updateCommand,
 ];
-
-export async function loadServiceCommands(): Promise<Subcommand[]> {
-  const ofFeatures = await Promise.all(
-    CLI_FEATURES.flatMap((feature) => feature.loadServiceCommands?.() ?? []),
-  );
-  return [...CORE_COMMANDS, ...ofFeatures.flat()];
-}

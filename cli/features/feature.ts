@@ -5,13 +5,11 @@
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import type { Command, CommandGroup, Example } from "../command.js";
+import type { CommandGroup, Example } from "../command.js";
 import type { Client } from "../daemon/client.js";
 
 export interface CliFeature {
   readonly groups?: readonly FeatureGroup[];
-  /** Its subcommands of `skep service`. */
-  readonly loadServiceCommands?: () => Promise<readonly Command[]>;
   readonly examples?: readonly Example[];
   /** What commands do not do, by their paths: see `help/caveats.ts`. */
   readonly caveats?: Readonly<Record<string, string>>;

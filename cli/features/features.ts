@@ -2,6 +2,5 @@
 import { autoscaling } from "./autoscaling/feature.js";
 import type { CliFeature } from "./feature.js";
 import { outsideMonitor } from "./outside-monitor/feature.js";
-import { schedules } from "./schedules/feature.js";
 
-export const CLI_FEATURES: readonly CliFeature[] = [autoscaling, outsideMonitor, schedules];
+export const CLI_FEATURES: readonly CliFeature[] = [autoscaling, outsideMonitor];

@@ -11,7 +11,6 @@ import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
 import { request } from "../api/requests.js";
 import { Plan } from "../parts/plan.js";
 import { Action, type Step } from "./action.js";
-import { runNow } from "./schedules/run-now.js";
 
 interface ServiceProps {
   readonly service: ServiceSummary;
@@ -122,6 +121,14 @@ function update(service: Service): Step {
 function editedImage(before: string, after: string): string {
   const [name = "", digest] = after.split("@");
   return after !== before && digest === before.split("@")[1] ? name : after;
+}
+
+function runNow({ ID }: Service): Step {
+  return {
+    content: <p>A run starts now, in addition to those of the schedule.</p>,
+    button: "Run",
+    submit: () => request("POST /skep/v1/services/:id/run", { id: ID }).then(() => undefined),
+  };
 }
 
 function restart(service: Service): Promise<Step> {

@@ -12,6 +12,7 @@ import { problemRoutes } from "./problems/problem-routes.js";
 import { registryRoutes } from "./registries/registry-routes.js";
 import type { Route } from "./route.js";
 import { secretAndConfigRoutes } from "./secrets/file-routes.js";
+import { runRoutes } from "./services/run-routes.js";
 import { serviceRoutes } from "./services/service-routes.js";
 import { raftRoutes } from "./swarm/raft-routes.js";
 import { swarmRoutes } from "./swarm/swarm-routes.js";
@@ -35,6 +36,7 @@ const CORE_ROUTES: readonly Route[] = [
   ...problemRoutes,
   ...raftRoutes,
   ...registryRoutes,
+  ...runRoutes,
   ...secretAndConfigRoutes,
   ...serviceRoutes,
   ...swarmRoutes,

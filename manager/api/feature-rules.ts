@@ -16,6 +16,8 @@ export interface FeatureRules extends ServiceRules, MonitoringFeature, Orchestra
   readonly checkServiceChange?: CheckServiceChange;
   /** Checks and completes the feature's settings in a new spec of the cluster, before it is stored. */
   readonly acceptSettings?: (view: StoreView, spec: CompleteSwarmSpec) => AcceptedSettings;
+  /** Refuses or prepares the run of a job that a user starts, before the run and its tasks are stored. */
+  readonly acceptRun?: (tx: Transaction, service: Service) => void;
   /** Gives up the feature's own uses of a secret or a config that a user is about to remove. */
   readonly releaseFile?: (tx: Transaction, fileId: string) => void;
 

@@ -169,4 +169,6 @@ export interface ServiceRoutes {
   "POST /skep/v1/services/:id/abort": { response: undefined };
   "POST /skep/v1/services/:id/rebalance": { response: undefined };
   "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
+  /** The response to a repeated request is empty if its run is not listed any more. */
+  "POST /skep/v1/services/:id/run": { response: JobRun | undefined };
 }

@@ -7,8 +7,7 @@ import type { AutoscalingRoutes } from "./autoscaling/api.js";
 import { autoscaling } from "./autoscaling/core/feature.js";
 import type { SharedFeature } from "./feature.js";
 import type { MonitorRoutes } from "./outside-monitor/api.js";
-import type { ScheduleRoutes } from "./schedules/api.js";
 
 export const SHARED_FEATURES: readonly SharedFeature[] = [autoscaling];
 
-export interface FeatureRoutes extends AutoscalingRoutes, MonitorRoutes, ScheduleRoutes {}
+export interface FeatureRoutes extends AutoscalingRoutes, MonitorRoutes {}

@@ -14,7 +14,7 @@ test.each([
   ["worker/autoscaling/load.ts", "../../shared/features/autoscaling/api.js", 0],
   ["test/sim/autoscaling/site.ts", "../../../shared/features/autoscaling/api.js", 0],
   ["test/sim/month/site.ts", "../../../shared/features/autoscaling/api.js", 1],
-  ["cli/features/schedules/run.ts", "../../../shared/features/autoscaling/api.js", 1],
+  ["cli/commands/service/run.ts", "../../../shared/features/autoscaling/api.js", 1],
   ["manager/features/drill/judge.ts", "../volumes/schedules/due.js", 0],
 ])("%s imports %s: %d findings", (path, specifier, count) => {
   const tree = treeOf({ ...TARGETS, [path]: `import type { A } from "${specifier}";` });

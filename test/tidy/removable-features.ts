@@ -6,12 +6,11 @@ const REMOVABLE = ["autoscaling", "outside-monitor", "schedules"];
 
 /** The directories that may have a directory with the name of such a feature. */
 const PARENTS =
-  /^(?:\w+\/features|bench(?:\/trouble)?|dashboard(?:\/actions)?|deploy\/demo|test(?:\/\w+)?|worker)\/([^/]+)\//;
+  /^(?:\w+\/features|bench(?:\/trouble)?|dashboard|deploy\/demo|test(?:\/\w+)?|worker)\/([^/]+)\//;
 
 /** These files name the features, so a removal edits them. */
 const LISTS = [
   "cli/features/features.ts",
-  "dashboard/actions/service-actions.tsx",
   "dashboard/pages/service-page.tsx",
   "manager/features/features.ts",
   "node/as-worker/worker.ts",

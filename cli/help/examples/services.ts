@@ -10,6 +10,7 @@ export const FIRST_SERVICE_EXAMPLES = [
 ] as const;
 
 export const SERVICE_EXAMPLES = [
+  ["Run a scheduled job now, and print its log", "skep service run report"],
   ["Roll out another image", "skep service update --image nginx:1.27 web"],
   [
     "Serve an image at an HTTPS address",

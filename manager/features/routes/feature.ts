@@ -3,6 +3,7 @@ import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { acceptRouterSettings } from "./accept-settings.js";
 import { addressJobWarnings, checkAddressJob } from "./address-jobs/core/check-address-job.js";
+import { acceptAddressRun } from "./address-jobs/store-address-job.js";
 import { routeListRoutes } from "./api/list-route.js";
 import { maintenancePageRoutes } from "./api/maintenance-route.js";
 import { probeRoutes } from "./api/probe-route.js";
@@ -30,6 +31,7 @@ export const routes: Feature = {
   loadPart: async () => (await import("./manager-part.js")).createPart,
   operationKinds: { [IMAGE_CHANGE_KIND]: "admin" },
   acceptSettings: acceptRouterSettings,
+  acceptRun: acceptAddressRun,
   checkSpec: checkAddressJob,
   checkWrites({ atMs, changes, view }, role) {
     checkRouterObjects(view, changes, atMs);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import { checkedCommands, runAdvice } from "../../../test/setup/advice.js";
-import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
+import { checkedCommands, runAdvice } from "../../setup/advice.js";
+import { SimulatedSwarm } from "../../setup/simulated-swarm.js";
 
 test("a service with a schedule is run in place of a restart", async () => {
   await using swarm = await SimulatedSwarm.start();
