@@ -1,5 +1,6 @@
 /** What a feature may bring to the code that the managers and their clients share. */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
+import type { Cron } from "../model/cron.js";
 import type { Group } from "../model/settings/setting.js";
 
 export interface SharedFeature {
@@ -7,6 +8,8 @@ export interface SharedFeature {
   readonly settings?: readonly Group[];
   /** Returns the bounds within which the feature chooses a service's number of replicas, if it does. */
   readonly replicaRange?: (frame: Pick<ServiceFrame, "Labels">) => ReplicaRange | undefined;
+  /** Returns the first time after `afterMs` at which the feature begins a run of a job with this schedule. */
+  readonly nextRunAtMs?: (cron: Cron, afterMs: number) => number | undefined;
 }
 
 export interface ReplicaRange {

@@ -7,7 +7,8 @@ import type { AutoscalingRoutes } from "./autoscaling/api.js";
 import { autoscaling } from "./autoscaling/core/feature.js";
 import type { SharedFeature } from "./feature.js";
 import type { MonitorRoutes } from "./outside-monitor/api.js";
+import { schedules } from "./schedules/core/feature.js";
 
-export const SHARED_FEATURES: readonly SharedFeature[] = [autoscaling];
+export const SHARED_FEATURES: readonly SharedFeature[] = [autoscaling, schedules];
 
 export interface FeatureRoutes extends AutoscalingRoutes, MonitorRoutes {}

@@ -13,6 +13,7 @@ import {
 } from "../../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
 import { ON_ROUTERS } from "../../../../../shared/model/settings/table/schedule.js";
+import { areRunTimesSupported } from "../../../../../shared/settings/core/run-times.js";
 import { checkReadableByManagers } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
@@ -33,6 +34,9 @@ function runsProblem(frame: ServiceFrame): string | undefined {
     const label = Object.values(SCHEDULE_LABELS).find((name) => name in Labels);
     return label && `the label ${label} needs a schedule`;
   }
+  // Otherwise the job would be accepted, and would never start.
+  if (!isAddressJob(frame) && !areRunTimesSupported())
+    return `this build of Skep supports no schedule but ${ON_ROUTERS}`;
   if (SCHEDULE_LABELS.cron in Labels && !isJob(frame))
     return "only a job can have a schedule: create the service with the mode replicated-job or global-job";
   if (canarySettings(frame).count > 0) return "a service with a schedule cannot have canaries";

@@ -1,8 +1,7 @@
 /**
- * The stored runs of a job: which may overlap, which are remembered, and when the next is due. Only
- * features begin runs.
+ * The stored runs of a job: which may overlap, which are remembered, and when the next is due. Features
+ * and users begin runs.
  */
-import { cronProblem, nextTimeMs } from "../../../../../shared/model/cron.js";
 import {
   cronText,
   lastRunNumber,
@@ -11,6 +10,7 @@ import {
   type ScheduleState,
 } from "../../../../../shared/model/schedule.js";
 import type { Service } from "../../../../../shared/model/service.js";
+import { nextRunAtMs } from "../../../../../shared/settings/core/run-times.js";
 
 /** This many ended runs keep their tasks, and with them their containers and logs. */
 const RUNS_KEPT = 10;
@@ -30,8 +30,8 @@ export function currentState(
   // The basis is the expression from which the next time was computed.
   const basis = isSuspended ? "" : cronText(cron);
   if (stored?.basis === basis) return stored;
-  const hasTimes = !isSuspended && cronProblem(cron) === undefined;
-  return stateOf(basis, hasTimes ? nextTimeMs(cron, updatedAtMs) : undefined, stored?.runs ?? []);
+  const nextAtMs = isSuspended ? undefined : nextRunAtMs(cron, updatedAtMs);
+  return stateOf(basis, nextAtMs, stored?.runs ?? []);
 }
 
 /** @returns why no run can start now */
