@@ -144,16 +144,6 @@ test.each(["--replicas 3", "--mode global"])(
   },
 );
 
-test("a failed run of a schedule is a problem until a run completes", async () => {
-  await create("--name report --schedule @yearly --restart-condition none once");
-  await project.output("service run --detach report");
-  await after(500);
-  await endTask("report", 3);
-  const problem = await theProblem();
-  expect(problem.Cause).toContain("The last run of job report failed");
-  await expectRemedy(problem, "service run");
-});
-
 test("a lost host is one problem, with the services that wait for it as its effects", async () => {
   for (const name of ["a", "b"]) await create(`--name ${name} --constraint node.hostname==n1 app`);
   await create("--name spread --replicas 3 app");

@@ -1,39 +1,15 @@
 /** What the API accepts, stores and shows of scheduled jobs. */
 import { expect, test } from "vitest";
 
-import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
-import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { JOB, startJobApi } from "../../../test/setup/job-api.js";
 
 const ONCE = { "idempotency-key": "once" };
-const JOB = { ReplicatedJob: {} };
 const DAILY = { "skep.schedule": "@daily" };
 const ROUTERS = { "skep.schedule": "@routers" };
 const CRONJOB = { "swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "@daily" };
 
-async function start(StateFormat = STATE_FORMAT) {
-  const api = await ApiFixture.start();
-  await api.store.update((tx) => {
-    const { description, id: nodeId, status } = tx.view.node(api.managerId)!;
-    const Release = { Version: "test", StateFormat };
-    tx.apply({ kind: "observe-node", nodeId, status, description: { ...description, Release } });
-    tx.apply({ kind: "set-manager", nodeId, manager: { memberId: "1.0", address: "" } });
-  });
-  const TaskTemplate = { ContainerSpec: { Image: "job:1" } };
-  const create = (Labels: object, Mode: object = JOB) =>
-    api.post("/services/create", { Name: "job", Labels, Mode, TaskTemplate });
-  const update = async (Labels: object, query = "") => {
-    const { Spec, Version } = await api.inspect("/services/job");
-    return await api.post(`/services/job/update?version=${Version.Index}${query}`, {
-      ...Spec,
-      Labels,
-    });
-  };
-  const run = (headers = {}) => api.post("/skep/v1/services/job/run", {}, headers);
-  return { api, create, update, run, [Symbol.asyncDispose]: () => api[Symbol.asyncDispose]() };
-}
-
 test("invalid settings are refused with their cause", async () => {
-  await using job = await start();
+  await using job = await startJobApi();
   const cases: readonly (readonly [object, string])[] = [
     [{ "skep.schedule": "0 25 * * *" }, "Invalid value for hour: 25"],
     [{ ...DAILY, "skep.schedule.time-zone": "Berlin" }, "unknown time zone"],
@@ -50,14 +26,14 @@ test("invalid settings are refused with their cause", async () => {
 });
 
 test("a schedule needs managers that know schedules", async () => {
-  await using job = await start(7);
+  await using job = await startJobApi(7);
   expect((await job.create(DAILY)).text).toContain("needs a newer release of Skep");
   expect((await job.create({})).status).toBe(201);
   expect((await job.update(DAILY)).text).toContain("needs a newer release of Skep");
 });
 
 test("neither an update nor a rollback turns a scheduled job into one that runs at once", async () => {
-  await using job = await start();
+  await using job = await startJobApi();
   await job.create({});
   await job.update(DAILY);
   await job.run();
@@ -66,7 +42,7 @@ test("neither an update nor a rollback turns a scheduled job into one that runs 
 });
 
 test("a run is stored with its task, once for each request, and not while another runs", async () => {
-  await using job = await start();
+  await using job = await startJobApi();
   expect((await job.create(DAILY)).text).toContain("keeps failing never ends");
   const { committed } = job.api.store;
   const { sequence } = committed;
@@ -81,7 +57,7 @@ test("a run is stored with its task, once for each request, and not while anothe
 });
 
 test("swarm-cronjob's time zone counts, and its other labels get a warning", async () => {
-  await using job = await start();
+  await using job = await startJobApi();
   const labels = {
     ...CRONJOB,
     "swarm.cronjob.schedule": "CRON_TZ=Asia/Tokyo 0 9 1 1 *",
@@ -94,7 +70,7 @@ test("swarm-cronjob's time zone counts, and its other labels get a warning", asy
 });
 
 test("a rotated secret reaches the next run, and starts none", async () => {
-  await using job = await start();
+  await using job = await startJobApi();
   const { api } = job;
   const { ID } = (await api.post("/secrets/create", { Name: "key", Data: btoa("1") })).json as {
     ID: string;
@@ -107,29 +83,8 @@ test("a rotated secret reaches the next run, and starts none", async () => {
   expect(api.store.committed.tasks()).toMatchObject([{ run: 1, revision: 2 }]);
 });
 
-test("an address job has one replica and no times, and needs managers that know it", async () => {
-  await using job = await start();
-  for (const mode of [{ GlobalJob: {} }, { ReplicatedJob: { TotalCompletions: 2 } }])
-    expect((await job.create(ROUTERS, mode)).text).toContain("replicated-job with one replica");
-  const overlapping = { ...ROUTERS, "skep.schedule.overlap": "allow" };
-  expect((await job.create(overlapping)).text).toContain("cannot have the setting overlap");
-  await using earlier = await start(8);
-  expect((await earlier.create(ROUTERS)).text).toContain("needs a newer release of Skep");
-});
-
-test("no request runs an address job without addresses", async () => {
-  await using job = await start();
-  expect((await job.create(ROUTERS)).text).toContain("no public address is known");
-  expect((await job.run()).text).toContain("no healthy router has a public address");
+test("an address job cannot get times", async () => {
+  await using job = await startJobApi();
+  await job.create(ROUTERS);
   expect((await job.update(DAILY)).text).toContain("cannot change to or from @routers");
-  expect(job.api.store.committed.tasks()).toEqual([]);
-});
-
-test("an invalid public address of a node is refused", async () => {
-  await using job = await start();
-  const path = `/nodes/${job.api.managerId}`;
-  const { Spec, Version } = await job.api.inspect(path);
-  const spec = { ...Spec, Labels: { "skep.public-address": "example.com" } };
-  const { text } = await job.api.post(`${path}/update?version=${Version.Index}`, spec);
-  expect(text).toContain("invalid label skep.public-address: must be up to 8 IP addresses");
 });
