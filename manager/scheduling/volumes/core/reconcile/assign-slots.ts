@@ -6,7 +6,10 @@ import { type Claim, IN_USE } from "./claims.js";
 import type { Draft, DraftVolume } from "./draft.js";
 
 export function assignSlots(draft: Draft): void {
+  const before = draft.volumes().length;
   for (const claim of draft.claims.all()) assignSlot(draft, claim);
+  // Rule 4d may have taken the last copy of a volume, for which an earlier slot has kept that volume.
+  if (draft.volumes().length > before) assignSlots(draft);
 }
 
 function assignSlot(draft: Draft, claim: Claim): void {

@@ -293,6 +293,21 @@ const CASES: [rule: string, sketch: VolumeSketch, records: string[]][] = [
     ["data [db.1] a@n1 current", "data@db.2 [db.2] b@n2 current"],
   ],
   [
+    "4d: a volume that gives up its last copy no longer ties its slot",
+    {
+      nodes: { n1: disk("b"), n2: disk("a") },
+      tasks: [
+        { slot: 1, node: "n1" },
+        { slot: 3, node: "n2", endedAtMs: 6 },
+      ],
+      stored: [
+        record("data", ["db.1"], [kept("a", "n2")]),
+        record("data@db.2", ["db.2"], [current("b", "n1")]),
+      ],
+    },
+    ["data []", "data@db.2 [db.1 db.2] b@n1 current", "data@db.3 [db.3] a@n2 current"],
+  ],
+  [
     "4e: a new slot shares the volume that its task has mounted",
     { nodes: { n1: disk("a") }, tasks: [{ slot: 2, node: "n1" }], stored: [DB_ON_N1] },
     ["data [db.1 db.2] a@n1 current"],
