@@ -26,7 +26,7 @@ export interface CliFeature {
 
 /** A group of commands, such as `skep monitor`. */
 export interface FeatureGroup extends CommandGroup {
-  /** The command after which `skep --help` lists the group. */
+  /** The command of the core after which `skep --help` lists the group. */
   readonly listedAfter: string;
 }
 

@@ -12,7 +12,7 @@ import type { ServiceRules } from "./core/service-rules.js";
 export interface FeatureRules extends ServiceRules, MonitoringFeature, OrchestrationFeature {
   /** Refuses the changes of a user's transaction, which the view already has. The dry run of a deployment does not call it. */
   readonly checkWrites?: (tx: Transaction, role: ClientRole) => void;
-  /** Refuses a service that a user has written, also in a dry run. The view already has it. */
+  /** Refuses a service that a user has created or updated, also in a dry run. The view already has it. */
   readonly checkServiceChange?: CheckServiceChange;
   /** Checks and completes the feature's settings in a new spec of the cluster, before it is stored. */
   readonly acceptSettings?: (view: StoreView, spec: CompleteSwarmSpec) => AcceptedSettings;
