@@ -3,8 +3,8 @@
  * its requests in flight, up and down again. The limit is the same service, scaled by hand at that moment.
  */
 import { writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 
-import { SURGE_ARRIVALS } from "../../deploy/lab/built-programs.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling-status.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -14,6 +14,7 @@ import { type Figure, median, type Progress, type Report } from "../report.js";
 import { type Site, withSite } from "../routes.js";
 import { waitUntil } from "../wait-until.js";
 
+const ARRIVALS = fileURLToPath(new URL("./arrivals-main.js", import.meta.url));
 const ROUTERS = ["host1", "host2", "host3"];
 const CLIENT = "host4";
 const SERVICE = "surge";
@@ -71,7 +72,7 @@ async function surge(site: Site, scaling: "autoscaled" | "by hand"): Promise<Rou
   writeFileSync(site.rootFile, await site.skep("route", "ca"));
   for (const host of ROUTERS) await waitUntil(() => site.answers(NAME, host), MINUTE_MS, 200);
   const addresses = ROUTERS.map((host) => site.lab.host(host).address);
-  const program = [process.execPath, SURGE_ARRIVALS, NAME, site.rootFile, ...addresses] as const;
+  const program = [process.execPath, ARRIVALS, NAME, site.rootFile, ...addresses] as const;
   let surgeAtMs = 0;
   const visits = (await runDuring(site.lab.commandFor(CLIENT, program), async (send) => {
     send(String(CALM_PER_SECOND));

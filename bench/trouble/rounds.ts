@@ -13,9 +13,9 @@ import {
 } from "./data.js";
 import { BLOCKING_FIREWALL, DUE_REBOOT, NO_SPARE_MANAGER, POWER_CUT, shortageOf } from "./hosts.js";
 import { EXPOSED_NETWORK, KERNEL_WITHOUT_ESP } from "./networks.js";
+import { FAILING_JOB } from "./schedules/failed-run.js";
 import {
   CRASH_LOOP,
-  FAILING_JOB,
   FAILING_ROUTE,
   LEAK,
   MISSING_REPLICA,

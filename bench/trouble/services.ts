@@ -99,19 +99,6 @@ export const FAILING_ROUTE: Trouble = {
   },
 };
 
-export const FAILING_JOB: Trouble = {
-  kind: "job.failing",
-  subject: "report",
-  async run(site, trial) {
-    await site.createService("report", "! mkdir /site/reported", [
-      "--schedule @yearly --restart-condition none",
-    ]);
-    await site.run("! skep service run report");
-    await trial.notice(await site.markedAtMs("reported"));
-    await site.run(trial.advised("skep service"));
-  },
-};
-
 export const UNDONE_RELEASE: Trouble = {
   kind: "release.undone",
   subject: "blog",

@@ -143,20 +143,17 @@ describe("the plan", () => {
 });
 
 describe("a change of mode", () => {
-  test.each([
-    ['x-schedule: "@yearly"', "replicated-job"],
-    ["deploy: { mode: global }", "global"],
-  ])("to %s and back keeps the volume and its policy", async (keys, mode) => {
+  test("to global and back keeps the volume and its policy", async () => {
     const policy = "x-backup: { keep: 3 }";
     await deploy(
       `${VOLUME}, deploy: { placement: { constraints: [node.hostname==n2] } }`,
       "deploy",
       policy,
     );
-    const there = await deploy(`${VOLUME}, ${keys}`, "deploy", policy);
+    const there = await deploy(`${VOLUME}, deploy: { mode: global }`, "deploy", policy);
     expect(there).toMatchObject({ status: 0 });
     expect(there.stdout).toContain(
-      `recreate service myshop_web\n    ~ deploy.mode: replicated → ${mode}\n`,
+      "recreate service myshop_web\n    ~ deploy.mode: replicated → global\n",
     );
     expect(there.stderr).not.toContain("loses");
     expect(await deploy(VOLUME, "deploy", policy)).toMatchObject({ status: 0 });

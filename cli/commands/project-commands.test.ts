@@ -14,7 +14,7 @@ services:
     deploy: { replicas: 2 }
   migrate: { image: once }
   seed: { image: once, deploy: { restart_policy: { condition: none } } }
-  cron: { image: once, x-schedule: "0 0 29 2 *" }
+  crawler: { image: web, deploy: { replicas: 0 } }
   cli: { image: cli, profiles: [tools] }
 `;
 const IN_PROJECT = {
@@ -40,20 +40,19 @@ test("ps shows the current tasks, and why one restarts", async () => {
     "web.1,*:8080->80/tcp\nweb.2,*:8080->80/tcp\n",
   );
   expect((await skep("ps -aq web")).stdout.trim().split("\n")).toHaveLength(4);
-  expect((await swarm.skep("ps -p shop --services")).stdout).toBe("cron\nmigrate\nseed\nweb\n");
+  expect((await swarm.skep("ps -p shop --services")).stdout).toBe("crawler\nmigrate\nseed\nweb\n");
   await skep("service update -d --no-resolve-image --image crash shop_web");
   await swarm.clock.advance(3_000);
   expect((await skep("ps web")).stdout).toContain("non-zero exit (1)");
 });
 
-test("ps names tasks by slot or host, and shows a schedule before its first run", async () => {
+test("ps names tasks by slot or host", async () => {
   await swarm.deploy(`${FILE}  agent: { image: web, deploy: { mode: global } }`, "-d");
   await swarm.clock.advance(5_000);
-  expect((await skep("ps --format {{.Name}} agent cron migrate")).stdout).toBe(
+  expect((await skep("ps --format {{.Name}} agent crawler migrate")).stdout).toBe(
     "agent.manager1\nagent.n1\nagent.n2\nmigrate.1\n",
   );
-  expect((await skep("ps")).stdout).toMatch(/\ncron is scheduled: next run .*02-29/);
-  expect((await skep("ps -q cron")).stdout).toBe("");
+  expect((await skep("ps -q crawler")).stdout).toBe("");
 });
 
 test("restart waits for new tasks, and runs a migration only if it is named", async () => {
@@ -78,16 +77,15 @@ test("restart does not hold at canaries, and promotes none of another version", 
 });
 
 test.each([
-  ["logs wbe", "stack shop has no service wbe (it has cron, migrate, seed, web)"],
+  ["logs wbe", "stack shop has no service wbe (it has crawler, migrate, seed, web)"],
   ["logs web.3", "web has no task web.3 (it has web.1, web.2)"],
   ["logs --index 1 web.2", "--index needs one service"],
   ["logs --index 1", "--index needs one service"],
   ["ps -p other", "stack other is not deployed"],
-  ["restart cron", "skep service run shop_cron"],
   ["exec web.3 sh", "shop_web has no running replica 3"],
   ["port-forward web.3 80", "shop_web has no running replica 3"],
   ["exec migrate sh", "shop_migrate has no running task"],
-  ["exec cli sh", "stack shop has no service cli (it has cron, migrate, seed, web)"],
+  ["exec cli sh", "stack shop has no service cli (it has crawler, migrate, seed, web)"],
   ["cp - web:/", "choose it with --index"],
 ])("%s says what is wrong", async (line, message) => {
   const { status, stderr } = await skep(line);
@@ -102,8 +100,8 @@ test("a full name keeps its meaning in the folder of a project", async () => {
 });
 
 test.each([
-  ["run c", "cli\t\ncron\t\n:space\n"],
-  ["logs -p shop c", "cron\t\n:space\n"],
+  ["run c", "cli\t\ncrawler\t\n:space\n"],
+  ["logs -p shop c", "crawler\t\n:space\n"],
   ["cp w", "web:\t\n:no-space\n"],
   ["cp ./w", ":files\n"],
 ])("%s is completed", async (line, stdout) => {

@@ -74,7 +74,7 @@ describe("migrations", () => {
     expect(await shop.image()).toBe("web:1");
   });
 
-  test.each(["x-schedule: '@daily'", "restart: always", "restart: on-failure"])(
+  test.each(["restart: always", "restart: on-failure"])(
     "one that has since got %s is removed",
     async (keys) => {
       await shop.deployed(file(1, "image: once, deploy: { mode: replicated-job }"));

@@ -215,12 +215,7 @@ test.each([
     `a: { image: a, ${PORT} }, b: { image: b }`,
     `a: { image: a }, b: { image: b, ${PORT} }`,
   ],
-  ["another mode", "a: { image: a }", "a: { image: once, x-schedule: '@daily' }"],
-  [
-    "a scheduled job",
-    "a: { image: once, x-schedule: '@daily' }",
-    "a: { image: b, x-schedule: '@weekly' }",
-  ],
+  ["another mode", "a: { image: a }", "a: { image: a, deploy: { mode: global } }"],
   [
     "a server that exits with 0",
     "a: { image: a, restart: on-failure }",

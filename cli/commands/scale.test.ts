@@ -10,7 +10,7 @@ services:
   web: { image: web, deploy: { replicas: 2 } }
   worker: { image: web }
   agent: { image: web, deploy: { mode: global } }
-  cron: { image: once, x-schedule: "@yearly" }
+  migrate: { image: once, deploy: { mode: replicated-job } }
 `;
 
 let swarm: SimulatedSwarm;
@@ -46,7 +46,7 @@ test.each([
   ["wbe=1", "stack shop has no service wbe"],
   ["shop_worker=1", "worker is named twice"],
   ["agent=1", "agent has deploy.mode: global"],
-  ["cron=2", "cron is a job"],
+  ["migrate=2", "migrate is a job"],
 ])("refuses %s before it changes any service", async (argument, message) => {
   const { status, stderr } = await skep(`scale worker=9 ${argument}`);
   expect(stderr).toContain(message);

@@ -81,8 +81,8 @@ test.each<[Keys, RegExp]>([
 });
 
 test("anchors and the extensions of other tools get no warning", async () => {
-  const top = "x-schedule: &daily '@daily'\nx-backups: { small: &small { keep: 3 } }";
-  const service = "x-schedule: *daily, x-role: a, x-root: a, x-backend: a, labels: [shop.route=a]";
+  const top = "x-route: &site a.test:80\nx-backups: { small: &small { keep: 3 } }";
+  const service = "x-route: *site, x-role: a, x-root: a, x-backend: a, labels: [shop.route=a]";
   expect(await swarm.deploy(compose({ top, service }), "--plan")).toMatchObject({ stderr: "" });
 });
 
@@ -110,11 +110,6 @@ test("explain repeats the warning, which `docker stack deploy` does not print fo
   );
 });
 
-test("an invalid time zone is refused under the name that is taught", async () => {
-  const flags = "--schedule @daily --label skep.schedule.timezone=Berlin";
-  expect((await swarm.skep(`${CREATE} zone ${flags} a`)).stderr).toContain("schedule.timezone:");
-});
-
 test("info warns of the cluster's labels, whose update has no answer for it", async () => {
   const { Spec, Version } = await swarm.api.inspect("/swarm");
   const Labels = { "skep.routers.image": "caddy" };
@@ -126,24 +121,13 @@ test.each(["timezone", "time-zone", "time_zone"])(
   "%s is stored as the label that all releases read",
   async (name) => {
     const stored = (zone: string): object => ({
-      "skep.schedule": "@yearly",
-      "skep.schedule.time-zone": zone,
       "skep.backup.shop_d.schedule": "",
       "skep.backup.shop_d.timezone": zone,
     });
-    const service = `x-schedule: { cron: "@yearly", ${name}: Asia/Tokyo }`;
-    await swarm.deploy(compose({ service, volume: `x-backup: { ${name}: Asia/Tokyo }` }), "-d");
+    await swarm.deploy(compose({ volume: `x-backup: { ${name}: Asia/Tokyo }` }), "-d");
     expect(await labelsOf("shop_w")).toEqual(stored("Asia/Tokyo"));
-    const update = (flags: string): Promise<unknown> =>
-      swarm.skep(`service update -d ${flags} shop_w`);
-    await update(
-      `--label-add skep.schedule.${name}=UTC --label-add skep.backup.shop_d.${name}=UTC`,
-    );
+    await swarm.skep(`service update -d --label-add skep.backup.shop_d.${name}=UTC shop_w`);
     expect(await labelsOf("shop_w")).toEqual(stored("UTC"));
-    await update(`--schedule-${name} CET`);
-    expect(await labelsOf("shop_w")).toMatchObject({ "skep.schedule.time-zone": "CET" });
-    await update(`--label-rm skep.schedule.${name}`);
-    expect(Object.keys(await labelsOf("shop_w"))).not.toContain("skep.schedule.time-zone");
     expect((await swarm.skep(`backup setup --${name} UTC --help`)).status).toBe(0);
   },
 );

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 
+import { CLI_FEATURES } from "../features/features.js";
 import { list } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 import { complete } from "./complete.js";
@@ -23,11 +24,14 @@ async function offered(line: string): Promise<string> {
 }
 
 describe("candidates", () => {
+  test("the first word is any command, of the core or of a feature", async () => {
+    const ofCore =
+      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs network node operation port-forward problem ps registry restart rollback route router run scale secret service stack status swarm system task top version volume webhook";
+    const ofFeatures = CLI_FEATURES.flatMap(({ groups = [] }) => groups).map(({ name }) => name);
+    expect(await offered("_")).toBe([...ofCore.split(" "), ...ofFeatures].toSorted().join(" "));
+  });
+
   test.each([
-    [
-      "_",
-      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs monitor network node operation port-forward problem ps registry restart rollback route router run scale secret service stack status swarm system task top version volume webhook",
-    ],
     ["s", "scale secret service stack status swarm system"],
     ["--", "--help --host --version"],
     ["-H x s", "scale secret service stack status swarm system"],

@@ -17,7 +17,6 @@ export const SKEP_AWS = join(BUNDLE, "aws", "main.js");
 /** See `worker/network/dns/dns-main.ts`. */
 export const DNS_SERVER = join(BUNDLE, "worker", "network", "dns", "dns-main.js");
 export const VISITOR = join(DIST, "test", "routes", "visitor-main.js");
-export const SURGE_ARRIVALS = join(DIST, "bench", "autoscaling", "arrivals-main.js");
 export const SHOP_CUSTOMERS = join(DIST, "deploy", "demo", "shop", "orders-main.js");
 export const ROUTE_CLIENTS = join(DIST, "test", "routes", "clients-main.js");
 /** See `manager/features/routes/certificates/acme-main.ts`. */
