@@ -20,6 +20,7 @@ export const ALONE = [
   "test/nightly/overload/large-input.test.ts",
   "test/nightly/routes/reloads.test.ts",
   "test/nightly/autoscaling/autoscaling.test.ts",
+  "test/nightly/autoscaling/demo.test.ts",
   "test/nightly/set-up/latency.test.ts",
 ];
 
