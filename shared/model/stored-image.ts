@@ -1,6 +1,6 @@
 /**
  * Images that the cluster keeps itself. The state lists them; their content is in files on the managers
- * (`manager/features/images/`).
+ * (`manager/images/` in their data directories).
  */
 import type { NodeId } from "./ids.js";
 
