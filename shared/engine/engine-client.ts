@@ -9,7 +9,7 @@ import {
   request as httpRequest,
   type RequestOptions,
 } from "node:http";
-import { connect, type Socket } from "node:net";
+import { Socket } from "node:net";
 
 import { SECOND_MS } from "../core/time.js";
 import { compareVersions } from "../docker-api/core/versioned-path.js";
@@ -18,6 +18,7 @@ import { EngineUnavailableError } from "../errors/engine-errors.js";
 import { engineRoute } from "../metrics/core/engine-route.js";
 import type { Measurements } from "../metrics/measurements.js";
 import type { Clock } from "../ports/clock.js";
+import { EarlyAnswerSocket } from "./early-answer.js";
 import {
   CREATIONS,
   type EngineRequest,
@@ -182,9 +183,11 @@ export class EngineClient {
    */
   open(options: RequestOptions): ClientRequest {
     const path = this.#requireSocket();
+    // A hijacked connection has no answer to wait for, and must end when its input fails.
+    const Connection = "upgrade" in (options.headers ?? {}) ? Socket : EarlyAnswerSocket;
     return httpRequest({
       ...options,
-      createConnection: (): Socket => connect({ path, allowHalfOpen: true }),
+      createConnection: (): Socket => new Connection({ allowHalfOpen: true }).connect(path),
     });
   }
 
