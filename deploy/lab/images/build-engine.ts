@@ -41,7 +41,9 @@ export function withBuildEngine(work: (socket: string) => Promise<void>): Promis
       "--ip-forward=false",
       "--log-level=error",
     ];
-    const engine = spawn("setpriv", ["--pdeathsig=TERM", "dockerd", ...flags], {
+    // The engine leaves a mount behind, which hosts that start later would inherit from this machine.
+    const command = ["unshare", "--mount", "dockerd", ...flags];
+    const engine = spawn("setpriv", ["--pdeathsig=TERM", ...command], {
       stdio: ["ignore", "ignore", "pipe"],
       env: { PATH: SYSTEM_PATH },
     });
