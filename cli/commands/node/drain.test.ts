@@ -114,6 +114,16 @@ test("a volume counts as a member's only if it is declared replicated, and the o
   expect([await members("n1"), await members("n2")]).toEqual([0, 1]);
 });
 
+test("a drain waits for the tasks of a node that has just returned, and is not refused", async () => {
+  await create(`${EVERYWHERE} --min-available 2`);
+  for (const state of ["disconnected", "ready"] as const) {
+    await swarm.report("n2", {}, state);
+    await swarm.clock.advance(2_000);
+  }
+  expect(await output("node drain --wait n1")).toMatch(/: drained$/);
+  expect(await replicas()).toContain("2/3");
+});
+
 test("a drain that returns at once says that a minimum holds it back", async () => {
   await create(`${EVERYWHERE} --min-available 2`);
   expect(await swarm.skep("node drain n1")).toMatchObject({ status: 0, stderr: "" });

@@ -10,6 +10,7 @@ import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { simulateReports } from "../../../orchestration/explain/core/simulate-agents.js";
 import type { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
+import { planAbsences, REPORT_MS } from "../../../orchestration/orchestrator/core/absent-tasks.js";
 import { actionChanges } from "../../../orchestration/orchestrator/core/action-changes.js";
 import { type SlotKey, slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -29,6 +30,7 @@ export function* dryRunDrain(
   const working = new Map(serviceIds.map((id) => [id, readySlots(view, id)]));
   const interrupted = new Set<ServiceId>();
   yield* simulation.loadScheduler();
+  awaitReturnedTasks(simulation, serviceIds);
   for (const deadline of HasDeadline ? [{}, { Within: 0 }] : [{}]) {
     simulation.update(({ apply }) => {
       for (const node of nodes)
@@ -51,6 +53,18 @@ export function readySlots(view: StoreView, serviceId: ServiceId): ReadonlySet<S
   const isServing = (task: Task): boolean =>
     mayBeAvailable(task, task.nodeId && view.node(task.nodeId));
   return new Set(view.tasksOfService(serviceId).filter(isServing).map(slotKey));
+}
+
+/** The tasks of a node that has just returned count towards a minimum only after a moment, for which the drain waits. */
+function awaitReturnedTasks(simulation: SimulatedState, serviceIds: readonly ServiceId[]): void {
+  const { time, view } = simulation;
+  const isAwaited = (id: ServiceId): boolean =>
+    planAbsences(view, id, time.atMs).wakeInMs !== undefined;
+  const awaited = serviceIds.filter(isAwaited);
+  if (awaited.length === 0) return;
+  // The orchestrator may not have stored the time of the return yet.
+  for (const id of awaited) reconcile(simulation, id);
+  simulation.advance(REPORT_MS);
 }
 
 function reconcile(simulation: SimulatedState, serviceId: ServiceId): boolean {

@@ -18,7 +18,7 @@ import type { Action } from "./action.js";
 
 const KIND = "absent-tasks";
 /** The agent gets this time to inspect its containers, and to report them. */
-const REPORT_MS = 10 * SECOND_MS;
+export const REPORT_MS = 10 * SECOND_MS;
 
 interface AbsencePlan {
   readonly actions: readonly Action[];
