@@ -6,6 +6,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { OBJECT_FIELDS } from "./object-version.js";
 import { Platform } from "./platform.js";
+import { PoolDescription, ReplicationReport } from "./pool.js";
 import { ResourceObject } from "./resources.js";
 import {
   choice,
@@ -188,6 +189,8 @@ export const VolumeDetail = struct({
   Labels: TextMap,
   /** The options of the volume's driver. */
   Options: TextMap,
+  /** The copy is in the host's pool. `Options` leaves out those by which the engine mounts it. */
+  Pooled: Flag,
 });
 export type VolumeDetail = Static<typeof VolumeDetail>;
 
@@ -269,6 +272,10 @@ export const NodeDescription = struct({
   NetworkMounts: TextMap,
   /** Extension: the slots that have used directories of the host, the newest use first. Absent if there are none. */
   DirectoryUses: Type.Array(DirectoryUse),
+  /** Extension: absent in releases without standbys. */
+  Pool: PoolDescription,
+  /** Extension: by the key of each volume that the host replicates, or of which it has snapshots. Absent if there are none. */
+  Replications: Type.Record(Text, ReplicationReport),
 });
 export type NodeDescription = Static<typeof NodeDescription>;
 export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &

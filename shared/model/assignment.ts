@@ -12,6 +12,7 @@ import type { Patch } from "./patch.js";
 import type { RegistryCredential } from "./registry-credential.js";
 import type { Forwarding, RoutePorts } from "./route-ports.js";
 import type { Config, Secret } from "./secret.js";
+import type { PoolAssignments } from "./standby/replication.js";
 import type { Task } from "./task.js";
 
 /** The service data at one revision that an agent needs to run its tasks. */
@@ -65,6 +66,8 @@ export interface AssignmentSet {
   readonly registryCredentials?: readonly RegistryCredential[];
   /** The ids of all holds on volumes that the node may keep, also in an increment; absent if none. */
   readonly holds?: readonly string[];
+  /** Absent if the node has no pooled copies and no replications. An increment has all of it, too. */
+  readonly pool?: PoolAssignments;
   /**
    * A complete set lists here the tasks that keep the desired state that the node knows, because
    * routers may have requests under way to them. An increment brings their order to stop.

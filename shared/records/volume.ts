@@ -65,6 +65,28 @@ export const VolumeWriter = Type.Object({
 });
 export type VolumeWriter = Static<typeof VolumeWriter>;
 
+/** It is present while a service asks for a standby, and until a standby whose primary is lost has been used or given up. */
+export const Standby = Type.Object({
+  /** An older standby is not started without a user. */
+  maxAgeMs: Type.Number(),
+  /** The stack whose volumes on one node are a set. Empty if the volume's services belong to none. */
+  stack: Text,
+  /** Absent while no node can be the standby, or the current copy is not in the pool yet. */
+  node: Type.Optional(
+    Type.Object({
+      id: Type.Unsafe<NodeId>(Text),
+      hostname: Text,
+      /** The current copy for which it was chosen. */
+      copyId: Text,
+      leaseId: Text,
+      sinceMs: Type.Number(),
+    }),
+  ),
+  /** This node receives rounds too, and takes the place of `node` once it has a moment. */
+  nextNodeId: Type.Optional(Type.Unsafe<NodeId>(Text)),
+});
+export type Standby = Static<typeof Standby>;
+
 export const VolumeFacts = Type.Object({
   /** The name that tasks mount, with placeholders filled in. */
   name: Text,
@@ -93,6 +115,7 @@ export const VolumeFacts = Type.Object({
   writers: Type.Optional(Type.Array(VolumeWriter)),
   /** Since when the node of the current copy is down. Only the volumes of replicas have it. */
   downSinceMs: Type.Optional(Type.Number()),
+  standby: Type.Optional(Standby),
   backups: BackupLog,
 });
 export type VolumeFacts = Static<typeof VolumeFacts>;

@@ -16,6 +16,8 @@ export interface CreateOrder {
   readonly kind: "create";
   readonly copy: CopyName;
   readonly labels: Readonly<Record<string, string>>;
+  /** The copy is created in the node's pool. */
+  readonly isPooled?: boolean;
 }
 
 /** Makes `to` equal to a copy on this or another node. It creates `to` with the labels of the original. */
@@ -23,6 +25,8 @@ export interface CopyOrder {
   readonly kind: "copy";
   readonly from: CopyName & { readonly nodeId: NodeId };
   readonly to: CopyName;
+  /** `to` is created in the node's pool. */
+  readonly isPooled?: boolean;
   /**
    * Absent: the original may change meanwhile. Present: this is the last pass, which compares contents and syncs
    * the disk. It fails unless the original had this hold, and no running container, from its start to its end.

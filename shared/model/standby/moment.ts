@@ -1,0 +1,25 @@
+/** The snapshots of a set at one time. */
+
+export interface SnapshotName {
+  /** The key of the volume's record. */
+  readonly key: string;
+  /** It is the same on every node that has the snapshot. */
+  readonly id: string;
+}
+
+export interface MomentVolume {
+  readonly key: string;
+  /** The copy of which the snapshot was taken. */
+  readonly copyId: string;
+  /** A volume that has not changed keeps its snapshot from the moment before. */
+  readonly snapshotId: string;
+  /** The lease by which the primary had fenced the copy. */
+  readonly leaseId?: string;
+}
+
+/** The newest moment of a set that is durable on a receiver. */
+export interface ReceivedMoment {
+  readonly volumes: readonly MomentVolume[];
+  /** The time since the last complete round began. */
+  readonly ageMs: number;
+}

@@ -1,0 +1,32 @@
+/** The snapshots in the pool of a host. The simulation has its own in memory. */
+import type { Duplex } from "node:stream";
+
+import type { SnapshotName } from "../../../shared/model/standby/moment.js";
+
+export interface WantedSnapshot {
+  readonly key: string;
+  readonly copyId: string;
+  /** The id that a new snapshot gets. */
+  readonly newId: string;
+  /** An earlier snapshot of this copy. It is used again if the copy has not changed since. */
+  readonly previousId?: string;
+}
+
+/** Each method throws a `ClusterError` that names the cause, such as a full pool. */
+export interface Snapshots {
+  /** The whole and durable snapshots, the oldest first. */
+  list(signal: AbortSignal): Promise<readonly SnapshotName[]>;
+  /** Takes one moment of the copies. It freezes their tasks only if a copy has changed. @returns a snapshot for each, in their order */
+  take(wanted: readonly WantedSnapshot[], signal: AbortSignal): Promise<readonly SnapshotName[]>;
+  /** Writes the difference from the parent, or all content without one, and ends the stream. */
+  send(
+    snapshot: SnapshotName,
+    parentId: string | undefined,
+    to: Duplex,
+    signal: AbortSignal,
+  ): Promise<void>;
+  /** Resolves when the snapshot is durable. After a failure or a power cut, `list` does not have it. */
+  receive(snapshot: SnapshotName, from: Duplex, signal: AbortSignal): Promise<void>;
+  /** A snapshot that does not exist counts as removed. */
+  remove(snapshots: readonly SnapshotName[], signal: AbortSignal): Promise<void>;
+}
