@@ -10,6 +10,7 @@ import { ProtoWriter } from "../../shared/rpc/proto-writer.js";
 import { messageType } from "../../shared/rpc/protocol.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import type { Change, Command } from "./core/change.js";
+import { formatOfContent } from "./core/content-format.js";
 import { CHANGES_PER_COMMAND_MAX, COMMAND_BYTES_MAX, TooManyChangesError } from "./limits.js";
 import { checkSpecSizes } from "./spec-sizes.js";
 import { auditConverter, changeConverter } from "./state-codec.js";
@@ -65,6 +66,7 @@ export class CommandWriter {
     const begun = this.#writer.beginLong(COMMAND.changes);
     changeConverter.append(this.#writer, change);
     this.#writer.endLong(begun);
+    this.#writer.raiseFormat(formatOfContent(change));
     if (this.bytes > COMMAND_BYTES_MAX)
       throw new TooLargeError("the command", {
         bytes: this.bytes,

@@ -36,6 +36,7 @@ import { Keepalived } from "../../worker/routes/floating/keepalived.js";
 import { withKeepalived } from "../../worker/routes/floating/keepalived-engine.js";
 import { Router } from "../../worker/routes/router.js";
 import { withRouter } from "../../worker/routes/router-engine.js";
+import { AssignedPool } from "../../worker/volumes/assigned-pool.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
 import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
@@ -77,6 +78,7 @@ export class Worker {
   readonly #keepalived: Keepalived;
   readonly #isolator: Isolator;
   readonly #protection: HostProtection;
+  readonly #assignedPool = new AssignedPool();
   readonly #agent: Agent;
   readonly #logs: LogParts;
   readonly #tunnels: TunnelConnector;
@@ -355,6 +357,7 @@ export class Worker {
         logger,
       ),
       holds,
+      pool: this.#assignedPool,
       managers,
       preferredManagers: options.preferredManagers,
       connect: dispatcherConnector({ kind: "member", identity }, clock),

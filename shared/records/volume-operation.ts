@@ -129,6 +129,11 @@ const REPLACEMENT = {
   committed: Type.Optional(Type.Object({ message: Text, sequence: Type.Number() })),
 };
 
+const REVOCATION = {
+  /** The ids of the leases that nobody renews while it runs, because it replaces their copies on another node. */
+  revokes: Type.Optional(TextList),
+};
+
 /** The phases of an operation that overwrites replicated or shared data. */
 const OVERWRITING = {
   /** The beginning of the id of the snapshot to write. The operation stores its choice here. */
@@ -189,6 +194,7 @@ export const LocalRestore = Type.Object({
   ...NODE_CHOICE,
   /** The time of the dump of the restored copy, while that dump is taken. */
   momentMs: Type.Optional(Type.Number()),
+  ...REVOCATION,
   ...REPLACEMENT,
 });
 export type LocalRestore = Static<typeof LocalRestore>;
@@ -200,6 +206,7 @@ export const Recovery = Type.Object({
   operation: choice("restore"),
   by: choice("recovery"),
   nodeId: NodeIdText,
+  ...REVOCATION,
   ...REPLACEMENT,
 });
 export type Recovery = Static<typeof Recovery>;
@@ -225,7 +232,7 @@ const REVERT = {
 };
 
 /** Returns to kept copies. */
-export const LocalRevert = Type.Object({ ...REVERT, ...LOCAL, ...REPLACEMENT });
+export const LocalRevert = Type.Object({ ...REVERT, ...LOCAL, ...REVOCATION, ...REPLACEMENT });
 export type LocalRevert = Static<typeof LocalRevert>;
 
 /** Returns to the backup that a restore took before it overwrote the data. */

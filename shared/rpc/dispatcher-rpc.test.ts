@@ -188,6 +188,7 @@ const DOWN: {
         removed: ["task1" as TaskId],
         stopWithinMs: 7_000,
         holds: ["hold"],
+        pool: { replications: [], currentCopies: ["copy"] },
         draining: ["task2" as TaskId],
         networks,
       },

@@ -151,6 +151,8 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Task: 21,
     TaskStatus: 11,
   },
+  // Format 11 has no field of its own. A change has it by its JSON (`manager/store/core/content-format.ts`).
+  {},
 ];
 
 /** The newest format that this release reads and writes. */

@@ -5,6 +5,7 @@
 import type { TaskTemplate } from "../../shared/model/assignment.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { TaskId } from "../../shared/model/ids.js";
+import type { PoolAssignments } from "../../shared/model/standby/replication.js";
 import type { Task, TaskStatus } from "../../shared/model/task.js";
 
 export interface StoredAssignments {
@@ -13,6 +14,7 @@ export interface StoredAssignments {
   readonly managers: readonly string[];
   readonly tasks: readonly Task[];
   readonly templates: readonly TaskTemplate[];
+  readonly pool?: PoolAssignments;
 }
 
 export interface StoredStatus {

@@ -31,6 +31,7 @@ import { shouldRun } from "../../shared/model/task-state.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Engine } from "../engine/engine.js";
 import type { LogKeeper } from "../logs/log-keeper.js";
+import type { AssignedPool } from "../volumes/assigned-pool.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
@@ -77,6 +78,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly networks?: NetworkReconciler;
   /** The holds on the host's volumes, which end with `run`. Absent if the host has no volumes. */
   readonly holds?: VolumeHolds;
+  /** Gets what the assignments say about the host's pool, once they are stored. */
+  readonly pool?: AssignedPool;
   /** Absent if the host does not report the uses of its directories. */
   readonly directories?: DirectoryStorage;
   /** Keeps the logs of ended tasks. If it is absent, logs are removed with their tasks. */
@@ -108,13 +111,14 @@ export class Agent {
   #activity: "idle" | "running" | "leaving" = "idle";
 
   constructor(options: AgentOptions) {
-    const { holds, networks, storage } = options;
+    const { holds, networks, pool, storage } = options;
     const logger = options.logger.child({ part: "agent" });
     this.#options = options;
     this.#logger = logger;
     this.#assignments = new AssignmentHandler({
       storage,
       holds,
+      pool,
       ...(networks && { networks }),
       onNetworksApplied: (fence, busy) => this.#sessions.sendApplied(fence, busy),
       logger,
@@ -260,6 +264,7 @@ export class Agent {
         }),
       );
       await storage.clear();
+      this.#options.pool?.set(undefined);
     } finally {
       this.#activity = "idle";
     }

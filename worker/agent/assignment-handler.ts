@@ -13,6 +13,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import { type NodeNetworks, withoutOwnPeers } from "../../shared/model/node-networks.js";
 import { patched } from "../../shared/model/patch.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { AssignedPool } from "../volumes/assigned-pool.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import { NodeRemovedError, OutdatedManagerError } from "./agent-errors.js";
 import type { AgentStorage } from "./agent-storage.js";
@@ -42,6 +43,7 @@ export interface AssignmentHandlerOptions {
   /** Absent where the host has no cluster networks. */
   readonly networks?: NetworkReconciler;
   readonly holds?: VolumeHolds | undefined;
+  readonly pool?: AssignedPool | undefined;
   /** Called once this host's network matches the message with this fence. */
   readonly onNetworksApplied: (fence: Fence, busy: readonly TaskId[]) => void;
   readonly logger: Logger;
@@ -89,7 +91,9 @@ export class AssignmentHandler {
     this.#assignments = {
       ...restoreAssignments(assignments.tasks, assignments.templates),
       fence: assignments.fence,
+      ...(assignments.pool && { pool: assignments.pool }),
     };
+    if (memory === "kept") this.#options.pool?.set(assignments.pool);
     reporter.restore(statuses.filter(({ taskId }) => this.#assignments.tasks.has(taskId)));
   }
 
@@ -156,8 +160,10 @@ export class AssignmentHandler {
     // Most increments only change the networks. The welcome has stored the term of their fence.
     const hasSameTasks =
       set.kind === "incremental" && result.changed.length + result.removed.length === 0;
-    if (hasSameTasks) this.#assignments = result.assignments;
+    const hasSamePool = JSON.stringify(set.pool) === JSON.stringify(this.#assignments.pool);
+    if (hasSameTasks && hasSamePool) this.#assignments = result.assignments;
     else await this.#save(result.assignments);
+    this.#options.pool?.set(set.pool);
     const state = this.#networksAfter(set);
     if (state !== undefined)
       await networks?.update(state, (busy = []) => onNetworksApplied(set.fence, busy));

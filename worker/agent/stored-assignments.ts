@@ -21,7 +21,8 @@ export function toStoredAssignments(
     tasks.push(task);
     if (template !== undefined) templates.add(template);
   }
-  return { fence: assignments.fence, managers, tasks, templates: [...templates] };
+  const { fence, pool } = assignments;
+  return { fence, managers, tasks, templates: [...templates], ...(pool && { pool }) };
 }
 
 /** The result has the lowest fence and no session state. */

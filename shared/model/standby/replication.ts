@@ -3,6 +3,9 @@ import { SECOND_MS } from "../../core/time.js";
 import type { NodeId } from "../ids.js";
 import type { LeaseTerms } from "../lease.js";
 
+/** The format of the state from which managers, and the agents that read it, know standbys. */
+export const STANDBY_FORMAT = 11;
+
 /** The duration outlasts an election, in case the lost standby was also the leader. */
 export const COPY_LEASE: LeaseTerms = { durationMs: 6 * SECOND_MS, renewalPeriodMs: SECOND_MS };
 

@@ -11,6 +11,7 @@ import { compareFences, type Fence, LOWEST_FENCE } from "../../../shared/model/f
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { authsFor } from "../../../shared/model/registry-credential.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
+import type { PoolAssignments } from "../../../shared/model/standby/replication.js";
 import type { Task } from "../../../shared/model/task.js";
 import {
   addDependencies,
@@ -44,6 +45,7 @@ export interface Assignments {
   readonly templates: ReadonlyMap<string, TaskTemplate>;
   /** The secrets and configs of `tasks`, and those that have arrived for the next set. */
   readonly dependencies: KnownDependencies;
+  readonly pool?: PoolAssignments;
 }
 
 export const NO_ASSIGNMENTS: Assignments = {
@@ -126,6 +128,7 @@ export function applyAssignments(known: Assignments, set: AssignmentSet): ApplyR
       tasks,
       templates: withoutExcessTemplates(templates, tasks),
       dependencies: onlyDependencies([...tasks.values()].map(({ dependencies }) => dependencies)),
+      ...(set.pool && { pool: set.pool }),
     },
     changed: set.tasks.map((task) => task.id).filter((taskId) => tasks.has(taskId)),
     removed: candidates.filter((taskId) => known.tasks.has(taskId) && !tasks.has(taskId)),

@@ -12,6 +12,7 @@ const REMOVABLE_FACTS = {
   content: undefined,
   memberOf: undefined,
   downSinceMs: undefined,
+  standby: undefined,
 };
 
 /** @throws FailedPreconditionError a manager is too old for records */

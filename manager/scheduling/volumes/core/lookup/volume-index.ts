@@ -52,6 +52,7 @@ export class VolumeIndex implements StateIndex {
   readonly #nodesOfLabel = new Multimap<NodeId>();
   /** Release 0.3.0 has left copies whose names say nothing of their volumes. */
   readonly #recordsOfCopyName = new Multimap<string>();
+  readonly #standbyKeysOfName = new Multimap<string>();
   readonly #operations = new Map<string, VolumeOperation>();
   /** Thousands of backups can wait for their turn, and each reads this after every commit. */
   #sortedOperations: readonly VolumeOperation[] | undefined;
@@ -101,6 +102,11 @@ export class VolumeIndex implements StateIndex {
       ...earlier,
     ]);
     return [...names].filter((name) => name !== "" && name !== CLUSTER_BACKUP).sort();
+  }
+
+  /** The names of which a volume may have a standby, sorted. */
+  standbyNames(): readonly string[] {
+    return [...this.#standbyKeysOfName.keys()].sort();
   }
 
   named(name: string): SameNameVolumes {
@@ -283,6 +289,7 @@ export class VolumeIndex implements StateIndex {
     }
     if (kind !== "volume") return;
     this.#keysOfName[how](facts.name, key);
+    if (facts.standby !== undefined) this.#standbyKeysOfName[how](facts.name, key);
     for (const slot of facts.slots) {
       this.#keysOfOwner[how](parseSlot(slot).owner, key);
       this.#keysOfSlot[how](slot, key);
