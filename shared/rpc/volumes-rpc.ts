@@ -1,6 +1,8 @@
 /** The RPC method for the content of volumes (`proto/volumes.proto`), with its messages. */
 import { ERROR_CODES, type ErrorCode, InvalidArgumentError } from "../errors/cluster-error.js";
 import type { Labels } from "../model/settings/setting.js";
+import type { MomentVolume, NodeMoments } from "../model/standby/moment.js";
+import type { StandbyOrder } from "../model/standby/standby-orders.js";
 import type {
   CopyName,
   CopyProgress,
@@ -51,14 +53,17 @@ export interface ReceiveOrder {
   readonly connectionId: string;
   readonly labels: Labels;
   readonly isLast: boolean;
+  /** The copy is created in the node's pool. */
+  readonly isPooled?: boolean;
 }
 
 /** Here the kind `copy` has its source and its target on the same node. */
-export type DiskOrder = Exclude<NodeOrder, HoldOrder> | ReceiveOrder | SendOrder;
+export type DiskOrder = Exclude<NodeOrder, HoldOrder | StandbyOrder> | ReceiveOrder | SendOrder;
 
 export type VolumeOrder =
   | DiskOrder
   | HoldOrder
+  | StandbyOrder
   | VolumeRequest
   | { readonly kind: "content"; readonly bytes: Uint8Array }
   | { readonly kind: "end" };
@@ -68,6 +73,7 @@ export type VolumeReply =
   | { readonly kind: "content"; readonly bytes: Uint8Array }
   | { readonly kind: "offer"; readonly labels: Labels }
   | { readonly kind: "progress"; readonly progress: CopyProgress }
+  | ({ readonly kind: "moments" } & NodeMoments)
   | { readonly kind: "done"; readonly failure?: VolumeFailure };
 
 export interface VolumeFailure {
@@ -103,6 +109,8 @@ function replyToWire(reply: VolumeReply): Encodable<"skep.volumes.v1.VolumeReply
       return { offer: { labels: reply.labels } };
     case "progress":
       return { progress: reply.progress };
+    case "moments":
+      return { moments: reply };
     case "done": {
       const { code: errorCode = "", message: error = "" } = reply.failure ?? {};
       return { done: { errorCode, error } };
@@ -114,12 +122,20 @@ function replyFromWire({
   hello,
   content,
   done,
+  moments,
   offer,
   progress,
 }: Decoded<"skep.volumes.v1.VolumeReply">): VolumeReply {
   if (isSet(hello)) return { kind: "hello", streamId: hello.streamId };
   if (isSet(offer)) return { kind: "offer", labels: offer.labels };
   if (isSet(progress)) return { kind: "progress", progress };
+  if (isSet(moments)) {
+    const received = moments.moments.map(({ ageMs, volumes }) => ({
+      ageMs,
+      volumes: volumes.map(momentVolumeFromWire),
+    }));
+    return { kind: "moments", moments: received, transfers: moments.transfers };
+  }
   if (isSet(done)) {
     const { error: message, errorCode } = done;
     if (errorCode === "" && message === "") return { kind: "done" };
@@ -128,6 +144,13 @@ function replyFromWire({
   }
   if (isSet(content)) return { kind: "content", bytes: content };
   throw new InvalidArgumentError("unknown kind of reply about a volume");
+}
+
+export function momentVolumeFromWire({
+  leaseId,
+  ...volume
+}: Decoded<"skep.volumes.v1.MomentVolume">): MomentVolume {
+  return leaseId === "" ? volume : { ...volume, leaseId };
 }
 
 function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder"> {
@@ -154,6 +177,18 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
         hold: { holdId, names, ...(limitMs === "sealed" ? { sealed: true } : { limitMs }) },
       };
     }
+    case "clone": {
+      const { copy, labels, snapshot } = order;
+      return { clone: { key: snapshot.key, snapshotId: snapshot.id, copy, labels } };
+    }
+    case "round":
+      return { round: { ...order, nodeId: order.receiverId } };
+    case "take-over":
+      return { takeOver: order };
+    case "drop-snapshots":
+      return { dropSnapshots: order };
+    case "moments":
+    case "snapshot":
     case "create":
     case "send":
     case "receive":
@@ -180,20 +215,50 @@ function orderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrd
     const { holdId, limitMs, names, sealed } = hold;
     return { kind: "hold", holdId, names, limitMs: sealed ? "sealed" : limitMs };
   }
-  return diskOrderFromWire(order);
+  return standbyOrderFromWire(order) ?? diskOrderFromWire(order);
+}
+
+function standbyOrderFromWire(
+  order: Decoded<"skep.volumes.v1.VolumeOrder">,
+): StandbyOrder | undefined {
+  const { clone, dropSnapshots, moments, round, snapshot, takeOver } = order;
+  if (isSet(moments)) return { kind: "moments" };
+  if (isSet(dropSnapshots)) return { kind: "drop-snapshots", key: dropSnapshots.key };
+  if (isSet(round))
+    return { kind: "round", receiverId: round.nodeId, keys: round.keys, ...held(round) };
+  if (isSet(takeOver)) {
+    const volumes = takeOver.volumes.map(({ copyId, key, leaseId }) => ({ key, copyId, leaseId }));
+    return { kind: "take-over", revokedBy: takeOver.revokedBy, volumes };
+  }
+  if (isSet(clone)) {
+    const { copy, key, labels, snapshotId: id } = clone;
+    return { kind: "clone", snapshot: { key, id }, copy: named(copy), labels };
+  }
+  if (!isSet(snapshot)) return undefined;
+  const copies = snapshot.copies.map(({ from, key, to }) => ({
+    key,
+    from: named(from),
+    to: named(to),
+  }));
+  return { kind: "snapshot", copies };
 }
 
 function diskOrderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): DiskOrder {
   const { copy, create, discard, receive, rename, send } = order;
-  if (isSet(create)) return { kind: "create", ...create, copy: named(create.copy) };
-  if (isSet(receive)) return { kind: "receive", ...receive, copy: named(receive.copy) };
+  if (isSet(create))
+    return { kind: "create", copy: named(create.copy), labels: create.labels, ...pooled(create) };
+  if (isSet(receive)) {
+    const { connectionId, isLast, labels } = receive;
+    const target = { copy: named(receive.copy), labels, ...pooled(receive) };
+    return { kind: "receive", connectionId, isLast, ...target };
+  }
   if (isSet(rename)) return { kind: "rename", ...rename, copy: named(rename.copy) };
   if (isSet(discard)) return { kind: "discard", copy: named(discard.copy), ...held(discard) };
   if (isSet(send))
     return { kind: "send", copy: named(send.copy), connectionId: send.connectionId, ...held(send) };
   if (isSet(copy)) {
     const from = { ...named(copy.from), nodeId: copy.nodeId };
-    return { kind: "copy", from, to: named(copy.to), ...held(copy) };
+    return { kind: "copy", from, to: named(copy.to), ...held(copy), ...pooled(copy) };
   }
   throw new InvalidArgumentError("unknown kind of order for a volume");
 }
@@ -206,4 +271,8 @@ function named(copy: CopyName | null): CopyName {
 
 function held({ holdId }: { readonly holdId: string }): { readonly holdId?: string } {
   return holdId === "" ? {} : { holdId };
+}
+
+function pooled({ isPooled }: { readonly isPooled: boolean }): { readonly isPooled?: true } {
+  return isPooled ? { isPooled } : {};
 }

@@ -11,6 +11,7 @@ import { EngineResponseError } from "../../shared/engine/engine-client.js";
 import {
   ClusterError,
   type ErrorCode,
+  FailedPreconditionError,
   InvalidArgumentError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
@@ -158,6 +159,14 @@ export class VolumeServer {
         case "discard":
           await this.#carryOut(order, exchange);
           return undefined;
+        case "clone":
+        case "snapshot":
+          throw new FailedPreconditionError("this host has no pool");
+        case "drop-snapshots":
+        case "moments":
+        case "round":
+        case "take-over":
+          throw new FailedPreconditionError("this host replicates no volumes");
         case "content":
         case "end":
           throw new InvalidArgumentError(`unexpected order for a volume: ${order.kind}`);

@@ -23,3 +23,17 @@ export interface ReceivedMoment {
   /** The time since the last complete round began. */
   readonly ageMs: number;
 }
+
+/** A volume that is on its way to a receiver, and in none of its moments yet. */
+export interface FirstTransfer {
+  readonly key: string;
+  /** How much of it has arrived. */
+  readonly bytes: number;
+}
+
+/** What a node has received. */
+export interface NodeMoments {
+  /** A volume is in at most one of them. */
+  readonly moments: readonly ReceivedMoment[];
+  readonly transfers: readonly FirstTransfer[];
+}

@@ -1,14 +1,20 @@
 /** The leader's orders for the pool of a node. Like all orders for volumes, each can be repeated. */
 import type { NodeId } from "../ids.js";
-import type { CopyName } from "../volumes/volume-orders.js";
+import type { CopyName } from "../volumes/copy-name.js";
 import type { MomentVolume, SnapshotName } from "./moment.js";
 
-export type StandbyOrder =
-  | CloneOrder
-  | DropSnapshotsOrder
-  | RoundOrder
-  | SnapshotOrder
-  | TakeOverOrder;
+export type StandbyOrder = PoolOrder | ReplicationOrder;
+
+/** These orders make copies. */
+export type PoolOrder = CloneOrder | SnapshotOrder;
+
+/** These orders concern the rounds between two nodes. */
+export type ReplicationOrder = DropSnapshotsOrder | MomentsOrder | RoundOrder | TakeOverOrder;
+
+/** The node answers with its `NodeMoments`, and changes nothing. */
+export interface MomentsOrder {
+  readonly kind: "moments";
+}
 
 /** Makes new pooled copies of this node that have one moment of pooled copies, with their labels. It stops no task. */
 export interface SnapshotOrder {

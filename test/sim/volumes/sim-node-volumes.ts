@@ -51,6 +51,14 @@ async function carryOut(call: Call, order: NodeOrder): Promise<void> {
       break;
     case "hold":
       call.host.holds.hold(order);
+      break;
+    case "clone":
+    case "drop-snapshots":
+    case "moments":
+    case "round":
+    case "snapshot":
+    case "take-over":
+      throw new FailedPreconditionError("this host has no pool");
   }
 }
 

@@ -1,6 +1,7 @@
 /** Carries out the planner's effects on the ports, and shows users how far they are. */
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import type { NodeMoments, ReceivedMoment } from "../../../../shared/model/standby/moment.js";
 import type { CopyProgress } from "../../../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { Logger } from "../../../../shared/ports/logger.js";
@@ -11,7 +12,7 @@ import { type ChangedFacts, updateRecord } from "../../../store/records/write-re
 import type { StoreAccess } from "../../../store/store-access.js";
 import type { BackupStorage } from "../backups/backup-storage.js";
 import type { Answer, Effect } from "./core/step.js";
-import type { NodeVolumes } from "./transport/node-volumes.js";
+import { type NodeVolumes, readMoments } from "./transport/node-volumes.js";
 import { showSettings } from "./write-step.js";
 
 /** Each report is an entry of the replicated log. */
@@ -33,7 +34,7 @@ export async function carryOut(
   signal: AbortSignal,
   operationId: string,
 ): Promise<Answer> {
-  const { clock, nodes, rooms, storage, store } = options;
+  const { nodes, rooms, storage, store } = options;
   if (effect.kind === "close") {
     await storage.close(operationId, signal);
     return {};
@@ -41,18 +42,10 @@ export async function carryOut(
   const onStep = (step: string): void => showStep(options, operationId, step);
   const job = { operationId, nodeId: effect.nodeId, signal, onStep };
   switch (effect.kind) {
-    case "order": {
-      let copiedBytes = 0;
-      let shownMs = clock.nowMs();
-      const onProgress = ({ bytes, totalBytes }: CopyProgress): void => {
-        copiedBytes = totalBytes;
-        if (clock.nowMs() - shownMs < PROGRESS_PERIOD_MS) return;
-        shownMs = clock.nowMs();
-        show(options, operationId, { progress: { bytes, totalBytes } });
-      };
-      await nodes.carryOut(effect.nodeId, effect.order, { signal, onProgress });
-      return { copiedBytes };
-    }
+    case "order":
+      return giveOrder(options, effect, signal, operationId);
+    case "moments":
+      return { received: await readMoments(nodes, effect.nodeId, signal) };
     case "room":
       return { room: (await rooms.read(effect, signal))?.Volumes };
     case "size":
@@ -96,6 +89,27 @@ export async function carryOut(
       await storage.forget(job, effect.ids);
       return {};
   }
+}
+
+async function giveOrder(
+  options: EffectOptions,
+  { nodeId, order }: Extract<Effect, { kind: "order" }>,
+  signal: AbortSignal,
+  operationId: string,
+): Promise<Answer> {
+  const { clock, nodes } = options;
+  let copiedBytes = 0;
+  let moment: ReceivedMoment | undefined;
+  let shownMs = clock.nowMs();
+  const onProgress = ({ bytes, totalBytes }: CopyProgress): void => {
+    copiedBytes = totalBytes;
+    if (clock.nowMs() - shownMs < PROGRESS_PERIOD_MS) return;
+    shownMs = clock.nowMs();
+    show(options, operationId, { progress: { bytes, totalBytes } });
+  };
+  const onMoments = ({ moments }: NodeMoments): void => void ([moment] = moments);
+  await nodes.carryOut(nodeId, order, { signal, onProgress, onMoments });
+  return { copiedBytes, ...(moment && { moment }) };
 }
 
 /** @param work gets a signal that is aborted once a user has cancelled the operation */

@@ -4,6 +4,7 @@ import { SECOND_MS } from "../../../../../shared/core/time.js";
 import type { DiskRoom } from "../../../../../shared/model/disk-room.js";
 import type { NodeId, ServiceId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import type { NodeMoments, ReceivedMoment } from "../../../../../shared/model/standby/moment.js";
 import type { NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
 import type {
   Archive,
@@ -52,11 +53,12 @@ export interface Writes {
 
 export type ChangeStep = Extract<Step, { kind: "change" }>;
 
-/** `order`, `room` and `size` are for a node, and the others are the methods of `BackupStorage`. */
+/** `order`, `moments`, `room` and `size` are for a node, and the others are the methods of `BackupStorage`. */
 export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: NodeId });
 
 export type Call =
   | { readonly kind: "order"; readonly order: NodeOrder }
+  | { readonly kind: "moments" }
   | { readonly kind: "room" | "size"; readonly volume?: string }
   | { readonly kind: "set-up" | "remove-former-keys" | "list" }
   | { readonly kind: "stored-size"; readonly snapshot: Snapshot }
@@ -77,6 +79,10 @@ export interface Answer {
   readonly expired?: readonly string[];
   readonly otherKeys?: number;
   readonly copiedBytes?: number;
+  /** The answer to the orders `round` and `take-over`. */
+  readonly moment?: ReceivedMoment;
+  /** The answer to the effect `moments`. Its ages are those at the end of the effect. */
+  readonly received?: NodeMoments;
   readonly restored?: Restored;
   /** Undefined if the archive is off. */
   readonly archive?: Archive | undefined;

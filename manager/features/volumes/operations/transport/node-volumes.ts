@@ -1,5 +1,7 @@
 /** The port through which operations reach the volumes of nodes. */
+import { UnavailableError } from "../../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
+import type { NodeMoments } from "../../../../../shared/model/standby/moment.js";
 import type { CopyProgress, NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
 
 export interface OrderContext {
@@ -7,6 +9,8 @@ export interface OrderContext {
   readonly signal: AbortSignal;
   /** A copy calls it at least once, at its end. */
   readonly onProgress?: (progress: CopyProgress) => void;
+  /** `round` and `take-over` call it with their one moment, and `moments` with all that the node has. */
+  readonly onMoments?: (answer: NodeMoments) => void;
 }
 
 export interface NodeVolumes {
@@ -15,4 +19,21 @@ export interface NodeVolumes {
    * @throws UnavailableError the result is unknown; another ClusterError: the node has refused, or failed
    */
   carryOut(nodeId: NodeId, order: NodeOrder, context: OrderContext): Promise<void>;
+}
+
+/**
+ * Asks a node for the newest moments that it has received, with their exact age, and for its first transfers.
+ * Only a node that reports `Description.Pool` can answer. The signal must limit the time.
+ * @throws as `NodeVolumes.carryOut`
+ */
+export async function readMoments(
+  nodes: NodeVolumes,
+  nodeId: NodeId,
+  signal: AbortSignal,
+): Promise<NodeMoments> {
+  let answer: NodeMoments | undefined;
+  const onMoments = (moments: NodeMoments): void => void (answer = moments);
+  await nodes.carryOut(nodeId, { kind: "moments" }, { signal, onMoments });
+  if (answer === undefined) throw new UnavailableError(`node ${nodeId} did not report its moments`);
+  return answer;
 }

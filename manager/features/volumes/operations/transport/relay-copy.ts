@@ -1,5 +1,5 @@
 /**
- * A copy between two nodes. Workers accept no connections of the cluster, so both connect to this manager,
+ * A copy between two nodes. A firewall may keep workers from reaching each other, so both connect to this manager,
  * which passes the bytes on as fast as the slower side takes them.
  */
 import type { Duplex } from "node:stream";
@@ -27,7 +27,7 @@ export interface RelayOptions {
 export async function relayCopy(
   { bulk, clock, random, streams }: RelayOptions,
   nodeId: NodeId,
-  { from, holdId, to }: CopyOrder,
+  { from, holdId, isPooled = false, to }: CopyOrder,
   context: OrderContext,
 ): Promise<void> {
   using ending = childController(context.signal);
@@ -66,6 +66,7 @@ export async function relayCopy(
       connectionId: expectConnection(nodeId),
       labels: offer.labels,
       isLast,
+      isPooled,
     });
     const sides = [
       awaitDone(receiver, nodeId, { ...context, signal }),

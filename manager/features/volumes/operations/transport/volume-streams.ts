@@ -47,11 +47,13 @@ export async function nextReply(
 export async function awaitDone(
   stream: VolumeStream,
   nodeId: NodeId,
-  { onProgress, signal }: OrderContext,
+  { onMoments, onProgress, signal }: OrderContext,
 ): Promise<void> {
   for (;;) {
     const reply = await nextReply(stream, nodeId, signal);
     if (reply.kind === "done") return;
     if (reply.kind === "progress") onProgress?.(reply.progress);
+    if (reply.kind === "moments")
+      onMoments?.({ moments: reply.moments, transfers: reply.transfers });
   }
 }
