@@ -31,6 +31,7 @@ import type { NodeIdentity } from "./identity/identity.js";
 import { RootFollower } from "./identity/root-follower.js";
 import { reportLocked } from "./manager-calls/lock-reporter.js";
 import { ManagerClient, type ManagerClientOptions } from "./manager-calls/manager-client.js";
+import { PeerServer } from "./peer-server.js";
 
 export interface ClusterNodeOptions
   extends
@@ -44,6 +45,7 @@ export interface ClusterNodeOptions
       | "onRole"
       | "onRoots"
       | "ownPorts"
+      | "peers"
       | "probePort"
       | "storage"
     >,
@@ -77,6 +79,7 @@ const LOCKED =
 export class ClusterNode {
   readonly #options: ClusterNodeOptions;
   readonly #client: ManagerClient;
+  readonly #peers: PeerServer;
   readonly #role: ManagerRole;
   readonly #rootFollower: RootFollower;
   readonly #stopping = new AbortController();
@@ -120,11 +123,19 @@ export class ClusterNode {
       requestRenewal: (request) => this.#client.requestRenewal(request),
       random: options.random.fork("root"),
     });
+    this.#peers = new PeerServer({
+      identity,
+      listen: () => this.#settings.addresses.listen,
+      onChange: () => this.#worker?.hostChanged(),
+      clock,
+      logger: logger.child({ part: "rpc" }),
+    });
     // `founding` is dropped: a node that is promoted again joins the cluster instead of creating another.
     const { founding: _founding, ...roleOptions } = options;
     this.#role = new ManagerRole({
       ...roleOptions,
       client: this.#client,
+      peers: this.#peers,
       settings: () => this.#settings,
       stopping: this.#stopping.signal,
       onPromoted: (settings) => this.#save(settings),
@@ -261,7 +272,7 @@ export class ClusterNode {
       },
     };
     const storage = new TaskDb({ folder: join(dataDir, "worker"), clock, logger });
-    this.#worker = new Worker({ ...options, storage });
+    this.#worker = new Worker({ ...options, peers: this.#peers, storage });
     if (formerEngine !== undefined) {
       const onRemoved = (): Promise<void> => this.#forgetFormerEngine();
       this.#formerEngine = new FormerEngine({ ...options, engine: formerEngine, onRemoved });
@@ -294,7 +305,7 @@ export class ClusterNode {
           logger,
           signal,
         });
-    const following = [this.#role.run(signal), this.#rootFollower.run(signal)];
+    const following = [this.#role, this.#rootFollower, this.#peers].map((part) => part.run(signal));
     const { listen } = this.#settings.addresses;
     const answering = answerProbes({ nodeId: identity.node.nodeId, listen, logger }, signal);
     const watching = watchAddresses(

@@ -15,6 +15,7 @@ import { managerAdvertiseHost } from "../addresses/resolve-addresses.js";
 import { keepImages, keptImagesFolder } from "../data-folder/keep-images.js";
 import { hasJoinedRaftGroup, managerFolder } from "../data-folder/manager-folder.js";
 import type { NodeAddresses } from "../data-folder/node-settings.js";
+import type { PeerServer } from "../peer-server.js";
 
 export interface LocalManagerOptions extends Omit<
   ManagerOptions,
@@ -23,6 +24,8 @@ export interface LocalManagerOptions extends Omit<
   /** This host's data folder; the manager uses a subfolder. */
   readonly dataDir: string;
   readonly addresses: NodeAddresses;
+  /** It has the port while no manager runs. */
+  readonly peers?: Pick<PeerServer, "handOver" | "takeBack">;
   /** Asks a manager to add this host to the Raft group. */
   readonly join: (request: JoinRaftRequest) => Promise<JoinRaftResponse>;
 }
@@ -44,6 +47,7 @@ export class LocalManager {
     const server = new RpcServer({ identity, clock, logger: logger.child({ part: "rpc" }) });
     let manager: Manager | undefined;
     try {
+      await options.peers?.handOver(server);
       let addresses = options.addresses;
       const listen = async (): Promise<void> => {
         addresses = withPort(addresses, await listenOn(server, addresses.listen));
@@ -74,6 +78,7 @@ export class LocalManager {
       return new LocalManager({ manager, server, options, addresses });
     } catch (error) {
       server.close();
+      options.peers?.takeBack();
       await manager?.close();
       throw error;
     }
@@ -100,6 +105,7 @@ export class LocalManager {
     // The server stays up until leadership has been transferred.
     await this.manager.close();
     this.#server.close();
+    this.#options.peers?.takeBack();
   }
 
   /** Deletes the manager's state after a demotion. */

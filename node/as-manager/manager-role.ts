@@ -16,6 +16,7 @@ import type { NodeSettings } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
 import { repeatWhileBusy } from "../manager-calls/repeat-while-busy.js";
+import type { PeerServer } from "../peer-server.js";
 import type { LocalManager } from "./local-manager.js";
 import { RoleReconciler } from "./role-reconciler.js";
 
@@ -25,6 +26,7 @@ export interface ManagerRoleOptions extends Omit<
 > {
   readonly identity: NodeIdentity;
   readonly client: ManagerClient;
+  readonly peers: PeerServer;
   readonly settings: () => NodeSettings;
   /** Aborted when the node stops, which ends the attempts to join the Raft group. */
   readonly stopping: AbortSignal;

@@ -15,6 +15,7 @@ import type { ProtectionSettings } from "../../worker/protection/host-protection
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
+import type { PeerServer } from "../peer-server.js";
 
 export interface WorkerOptions {
   readonly dataDir: string;
@@ -39,6 +40,8 @@ export interface WorkerOptions {
   readonly programPath: string;
   readonly identity: NodeIdentity;
   readonly client: ManagerClient;
+  /** Takes the methods that other nodes may call. Absent in the worker that removes the tasks of a former engine. */
+  readonly peers?: Pick<PeerServer, "add" | "problem">;
   /** `host:port` of the managers to try first on a new node. */
   readonly managers: readonly string[];
   readonly preferredManagers?: readonly string[];

@@ -249,6 +249,11 @@ export class Worker {
     ]);
   }
 
+  /** Reports the node's description again. */
+  hostChanged(): void {
+    this.#agent.hostChanged();
+  }
+
   /** Sends visitors to other hosts before this one shuts down or leaves. Only while `run` is active. */
   async drainRouter(): Promise<void> {
     await this.#router?.health.beforeDeparture();

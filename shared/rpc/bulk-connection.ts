@@ -10,7 +10,8 @@ import { connect as connectTcp, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, createServer, type Server, type TLSSocket } from "node:tls";
 
-import { nodeTls, secureContextOptions } from "./credentials.js";
+import type { NodeId } from "../model/ids.js";
+import { nodeTls, peerTls, secureContextOptions } from "./credentials.js";
 import { parseHostPort } from "./host-port.js";
 import type { IdentitySource, TlsIdentity } from "./tls-identity.js";
 
@@ -20,11 +21,11 @@ const FIRST_BYTE = 0;
 const ignoreError = (): void => undefined;
 
 /**
- * Opens a connection from a node to a manager.
+ * Opens a connection from a node to a manager, or to the node with the id `peerId`.
  * @param opened is not called if it fails; the returned socket then closes
  */
 export function openBulkConnection(
-  target: { readonly address: string; readonly streamId: string },
+  target: { readonly address: string; readonly streamId: string; readonly peerId?: NodeId },
   identity: TlsIdentity,
   opened: (socket: TLSSocket) => void,
 ): Socket {
@@ -33,7 +34,8 @@ export function openBulkConnection(
   socket.on("error", ignoreError);
   socket.once("connect", () => {
     socket.write(Buffer.of(FIRST_BYTE));
-    const secure = connect({ ...nodeTls(identity), socket, servername: target.streamId });
+    const tls = target.peerId === undefined ? nodeTls(identity) : peerTls(identity, target.peerId);
+    const secure = connect({ ...tls, socket, servername: target.streamId });
     secure.on("error", ignoreError);
     secure.once("secureConnect", () => opened(secure));
   });

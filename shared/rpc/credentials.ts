@@ -2,7 +2,8 @@
  * gRPC credentials: mutual TLS, version 1.3 only, without a plaintext option.
  *
  * Servers are authenticated by their certificate (this cluster's root, role manager), not by name:
- * managers are dialled by address, and addresses can be reassigned.
+ * managers are dialled by address, and addresses can be reassigned. A peer of any role is
+ * authenticated by the node id in its certificate.
  */
 import { getFips } from "node:crypto";
 import {
@@ -15,7 +16,7 @@ import {
 import { type ChannelCredentials, credentials, ServerCredentials } from "@grpc/grpc-js";
 
 import { UnauthenticatedError } from "../errors/cluster-error.js";
-import type { ClusterId } from "../model/ids.js";
+import type { ClusterId, NodeId } from "../model/ids.js";
 import { certifiedPeer } from "./caller.js";
 import { type IdentitySource, readNodeCertificate, type TlsIdentity } from "./tls-identity.js";
 
@@ -35,10 +36,15 @@ const PROTOCOL: SecureContextOptions = {
   }),
 };
 
+/** SNI requires a name instead of an address. It also tells the server for which role a client looks. */
+export const SERVER_NAMES = { manager: "manager.skep", peer: "peer.skep" } as const;
+
 /** How a client verifies the server, and the certificate that it presents. */
 export type ClientTrust =
   /** A node of the cluster: presents its certificate and verifies managers against the root. */
   | { readonly kind: "member"; readonly identity: IdentitySource }
+  /** A node of the cluster that calls one other node, which may be a worker. */
+  | { readonly kind: "peer"; readonly identity: IdentitySource; readonly nodeId: NodeId }
   /** A joining host that has the root certificate, but no certificate of its own. */
   | { readonly kind: "root"; readonly rootPem: string }
   /**
@@ -51,6 +57,8 @@ export function clientCredentials(trust: ClientTrust): ChannelCredentials {
   switch (trust.kind) {
     case "member":
       return channelCredentials(nodeTls(trust.identity.current));
+    case "peer":
+      return channelCredentials(peerTls(trust.identity.current, trust.nodeId));
     case "root":
       return channelCredentials(managerTls(trust.rootPem, {}));
     case "unverified":
@@ -60,17 +68,17 @@ export function clientCredentials(trust: ClientTrust): ChannelCredentials {
   }
 }
 
-/** How a client connects to a manager. */
-interface ManagerTls {
+/** How a client connects to a server. */
+interface ClientTls {
   readonly checkServerIdentity: (name: string, certificate: PeerCertificate) => Error | undefined;
   readonly secureContext: SecureContext;
 }
 
 /** Cached, because parsing keys and certificates costs more than the handshake itself. */
-const tlsByIdentity = new WeakMap<TlsIdentity, ManagerTls>();
+const tlsByIdentity = new WeakMap<TlsIdentity, ClientTls>();
 
 /** The options for connections of a node of the cluster to a manager. */
-export function nodeTls(identity: TlsIdentity): ManagerTls {
+export function nodeTls(identity: TlsIdentity): ClientTls {
   const { rootPem, certificatePem, keyPem } = identity;
   const cached =
     tlsByIdentity.get(identity) ??
@@ -83,12 +91,29 @@ export function nodeTls(identity: TlsIdentity): ManagerTls {
   return cached;
 }
 
-function channelCredentials({ secureContext, ...verification }: ManagerTls): ChannelCredentials {
+/** The options for connections of a node of the cluster to the node with this id. */
+export function peerTls(identity: TlsIdentity, nodeId: NodeId): ClientTls {
+  return {
+    secureContext: nodeTls(identity).secureContext,
+    checkServerIdentity: (_name, certificate) => {
+      try {
+        const peer = certifiedPeer(certificate);
+        const { clusterId } = readNodeCertificate(identity.certificatePem);
+        if (peer.nodeId === nodeId && peer.clusterId === clusterId) return undefined;
+        return new UnauthenticatedError(`the server is node ${peer.nodeId}, not node ${nodeId}`);
+      } catch (error) {
+        return error as Error;
+      }
+    },
+  };
+}
+
+function channelCredentials({ secureContext, ...verification }: ClientTls): ChannelCredentials {
   return credentials.createFromSecureContext(secureContext, verification);
 }
 
 /** @param clusterId absent for a host that joins: the root in its token identifies the cluster. */
-function managerTls(rootPem: string, own: SecureContextOptions, clusterId?: ClusterId): ManagerTls {
+function managerTls(rootPem: string, own: SecureContextOptions, clusterId?: ClusterId): ClientTls {
   return {
     secureContext: createSecureContext({ ...own, ca: rootPem, ...PROTOCOL }),
     checkServerIdentity: (_name: string, certificate: PeerCertificate) => {
@@ -114,9 +139,14 @@ function managerTls(rootPem: string, own: SecureContextOptions, clusterId?: Clus
 export class NodeServerCredentials extends ServerCredentials {
   readonly #unsubscribe: () => void;
 
-  constructor(identity: IdentitySource) {
+  constructor(identity: IdentitySource, serves: "all" | "peers") {
     super(
-      { requestCert: true, rejectUnauthorized: false, ...PROTOCOL },
+      {
+        requestCert: true,
+        rejectUnauthorized: false,
+        ...PROTOCOL,
+        ...(serves === "peers" && { SNICallback: refuseManagerCalls }),
+      },
       secureContextOptions(identity.current),
     );
     this.#unsubscribe = identity.onRenewed(() => {
@@ -131,6 +161,14 @@ export class NodeServerCredentials extends ServerCredentials {
   close(): void {
     this.#unsubscribe();
   }
+}
+
+/**
+ * A host may have a manager's certificate and run no manager, such as just after its demotion. Its clients must
+ * fail to connect, and try the next manager. They would take an unknown method for a sign of an earlier release.
+ */
+function refuseManagerCalls(name: string, done: (error: Error | null) => void): void {
+  done(name === SERVER_NAMES.manager ? new Error("this host runs no manager") : null);
 }
 
 /** The options for connections of others to this node. */

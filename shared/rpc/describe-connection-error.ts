@@ -22,7 +22,10 @@ const MESSAGES: readonly (readonly [RegExp, string])[] = [
   // version.
   [/SSL routines|EPROTO/, "not a manager: it does not support TLS 1.3"],
   [/Protocol error/, "not a manager: it does not support gRPC"],
-  [/disconnected before secure TLS/, "it closed the connection immediately"],
+  [
+    /disconnected before secure TLS/,
+    "it closed the connection immediately, as a host does that is not a manager",
+  ],
 ];
 
 /** @param details the `details` of a gRPC status */

@@ -1,5 +1,5 @@
 /**
- * gRPC client for one manager, dialled by address over mutual TLS. Reconnects within half a second,
+ * gRPC client for one node, dialled by address over mutual TLS. Reconnects within half a second,
  * because a restarted manager is back sooner than gRPC's default back-off would retry.
  */
 import {
@@ -14,7 +14,7 @@ import { onAbort } from "../async/signals.js";
 import { UnavailableError } from "../errors/cluster-error.js";
 import type { Clock } from "../ports/clock.js";
 import { CancelQueue } from "./cancel-queue.js";
-import { clientCredentials, type ClientTrust } from "./credentials.js";
+import { clientCredentials, type ClientTrust, SERVER_NAMES } from "./credentials.js";
 import { DrainingClient } from "./draining-client.js";
 import { fromServiceError, RemoteError, SlowAnswerError } from "./rpc-error.js";
 import { bufferOf, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
@@ -36,8 +36,6 @@ const PING_PERIOD_MS = 5_000;
 const PING_TIMEOUT_MS = 5_000;
 
 const CHANNEL_OPTIONS: ChannelOptions = {
-  // SNI requires a name instead of an address; the server is authenticated by its certificate.
-  "grpc.ssl_target_name_override": "manager.skep",
   "grpc.initial_reconnect_backoff_ms": RECONNECT_FIRST_MS,
   "grpc.max_reconnect_backoff_ms": RECONNECT_LIMIT_MS,
   "grpc.keepalive_timeout_ms": PING_TIMEOUT_MS,
@@ -92,6 +90,8 @@ export class RpcClient {
     const { keepalive = "pings", windowBytes } = options;
     this.#channelOptions = {
       ...CHANNEL_OPTIONS,
+      "grpc.ssl_target_name_override":
+        SERVER_NAMES[options.trust.kind === "peer" ? "peer" : "manager"],
       ...(keepalive === "pings" && { "grpc.keepalive_time_ms": PING_PERIOD_MS }),
       ...(windowBytes !== undefined && { "grpc-node.flow_control_window": windowBytes }),
     };
@@ -100,7 +100,7 @@ export class RpcClient {
     this.#callTimeoutMs = options.callTimeoutMs ?? CALL_TIMEOUT_MS;
     this.#trust = options.trust;
     this.#unsubscribe =
-      options.trust.kind === "member"
+      "identity" in options.trust
         ? options.trust.identity.onRenewed(() => this.#replaceClient())
         : () => undefined;
   }

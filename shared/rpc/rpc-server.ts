@@ -92,12 +92,14 @@ export class RpcServer {
     readonly clock: Clock;
     readonly logger: Logger;
     readonly limits?: ConnectionLimits;
+    /** `peers`: no manager runs here, so clients that look for one cannot connect. Default: `all`. */
+    readonly serves?: "all" | "peers";
   }) {
-    const { limits = DEFAULT_LIMITS } = options;
+    const { limits = DEFAULT_LIMITS, serves = "all" } = options;
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.#clusterId = readNodeCertificate(options.identity.current.certificatePem).clusterId;
-    this.#credentials = new NodeServerCredentials(options.identity);
+    this.#credentials = new NodeServerCredentials(options.identity, serves);
     this.#bulk = new BulkServer(options.identity, (socket) => this.#acceptBulk(socket));
     this.#connections = new PeerConnections(options.clock, limits);
     // Channelz stays on: without it, `forceShutdown` leaves these connections open.
