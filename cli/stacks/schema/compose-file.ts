@@ -1,5 +1,6 @@
 /** The top level of a Compose file: services, networks, volumes, secrets and configs. */
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
+import { STANDBY } from "../../../shared/model/settings/table/standby.js";
 import { emptyIfNull, listOf, mapOf, struct } from "../core/collections.js";
 import {
   anything,
@@ -91,6 +92,7 @@ const network = struct({
 const volume = struct({
   "x-backup": groupShape(BACKUP, { service: text }),
   "x-shared": flag,
+  "x-standby": groupShape(STANDBY),
   name: text,
   driver: text,
   driver_opts: driverOptions,

@@ -19,6 +19,7 @@ import { ROUTE } from "../../model/settings/table/route.js";
 import { ROUTE_LIMITS } from "../../model/settings/table/route-limits.js";
 import { ROUTER } from "../../model/settings/table/router.js";
 import { CRONJOB, SCHEDULE } from "../../model/settings/table/schedule.js";
+import { STANDBY } from "../../model/settings/table/standby.js";
 import { TRUST } from "../../model/settings/table/trust.js";
 import {
   ANONYMOUS_VOLUMES,
@@ -45,6 +46,7 @@ export const GROUPS: readonly Group[] = [
   DIRECTORIES,
   SHARED,
   BACKUP,
+  STANDBY,
   OPTION,
   ROUTER,
   TRUST,
