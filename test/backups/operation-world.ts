@@ -6,6 +6,7 @@ import { drainKeeper } from "../../manager/features/drain/drains.js";
 import { FEATURES } from "../../manager/features/features.js";
 import type { OperationRequest } from "../../manager/features/volumes/operations/core/operation-request.js";
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
+import { grantorOfTerm } from "../../manager/features/volumes/leases/leader-grantor.js";
 import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
 import { volumeKeeper } from "../../manager/features/volumes/records/volume-keeper.js";
 import { putRepository } from "../../manager/features/volumes/records/write-volumes.js";
@@ -187,6 +188,7 @@ export class OperationWorld {
       nodes: ports,
       rooms: ports.rooms,
       storage: ports,
+      leases: grantorOfTerm({ clock, store }),
     };
     const loops = [
       ...new Orchestrator({ ...options, features: FEATURES }).loops,

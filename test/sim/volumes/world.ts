@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 
 import { drainKeeper } from "../../../manager/features/drain/drains.js";
 import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import { grantorOfTerm } from "../../../manager/features/volumes/leases/leader-grantor.js";
 import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { backupLogOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
@@ -46,7 +47,13 @@ export function volumeLoops(
   const storage = new SimStorage(context.repository, calls, own);
   const rooms = simulatedRooms(calls, context.conditions, own);
   return [
-    volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), rooms, storage }),
+    volumeOperationKeeper({
+      ...term,
+      nodes: simulatedNodeVolumes(calls),
+      rooms,
+      storage,
+      leases: grantorOfTerm(term),
+    }),
     drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkAllWrites }),
   ];
 }

@@ -5,6 +5,7 @@ import type { NodeMoments, ReceivedMoment } from "../../../../shared/model/stand
 import type { CopyProgress } from "../../../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { Logger } from "../../../../shared/ports/logger.js";
+import type { LeaseGrantor } from "../../../../shared/standby/lease-grantor.js";
 import type { NodeRooms } from "../../../dispatcher/node-access/tunnels/node-rooms.js";
 import { isBeingCancelled } from "../../../scheduling/volumes/core/model/operation-kinds.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
@@ -23,6 +24,7 @@ export interface EffectOptions {
   readonly nodes: NodeVolumes;
   readonly rooms: Pick<NodeRooms, "read" | "sizeOf">;
   readonly storage: BackupStorage;
+  readonly leases: Pick<LeaseGrantor, "untilEnded">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -37,6 +39,10 @@ export async function carryOut(
   const { nodes, rooms, storage, store } = options;
   if (effect.kind === "close") {
     await storage.close(operationId, signal);
+    return {};
+  }
+  if (effect.kind === "end-of-leases") {
+    await options.leases.untilEnded(effect.leaseIds, signal);
     return {};
   }
   const onStep = (step: string): void => showStep(options, operationId, step);

@@ -3,11 +3,13 @@ import { RoomReader } from "../../../dispatcher/node-access/tunnels/node-rooms.j
 import type { LeaderLoop } from "../../../leader/loops/loop.js";
 import type { StorageOptions } from "../backups/job-context.js";
 import { ResticStorage } from "../backups/restic-storage.js";
+import type { EffectOptions } from "./effects.js";
 import type { NodeVolumes } from "./transport/node-volumes.js";
 import { volumeOperationKeeper } from "./volume-operations.js";
 
 interface VolumeOperationLoopOptions extends Omit<StorageOptions, "rooms" | "state"> {
   readonly volumes: NodeVolumes;
+  readonly leases: EffectOptions["leases"];
   readonly stateBackup: StorageOptions["state"];
 }
 
@@ -16,5 +18,5 @@ export function volumeOperationLoop(options: VolumeOperationLoopOptions): Leader
   const rooms = new RoomReader({ tunnels, clock, logger });
   const common = { store, clock, logger, random, rooms };
   const storage = new ResticStorage({ ...common, tunnels, images, state: stateBackup });
-  return volumeOperationKeeper({ ...common, nodes: volumes, storage });
+  return volumeOperationKeeper({ ...common, nodes: volumes, storage, leases: options.leases });
 }

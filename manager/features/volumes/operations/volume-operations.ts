@@ -43,8 +43,8 @@ export function volumeOperationKeeper(
     write,
     carryOut: (effect, signal, subject) => carryOut(options, effect, signal, idOfSubject(subject)),
     // An order tells a node to create, copy, hold, rename or discard a copy, and can be repeated from
-    // any point. Other effects cannot: a download, for example, needs an empty volume.
-    failsWhenAborted: (effect) => effect.kind !== "order",
+    // any point, and so can a wait. Other effects cannot: a download, for example, needs an empty volume.
+    failsWhenAborted: (effect) => effect.kind !== "order" && effect.kind !== "end-of-leases",
     showText: (text, subject) => showStep(options, idOfSubject(subject), text),
   };
   return new OperationKeeper(kind, options);

@@ -53,9 +53,18 @@ export interface Writes {
 
 export type ChangeStep = Extract<Step, { kind: "change" }>;
 
-/** `order`, `moments`, `room` and `size` are for a node, and the others are the methods of `BackupStorage`. */
-export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: NodeId });
+export type Effect =
+  | EndOfLeases
+  | { readonly kind: "close" }
+  | (Call & { readonly nodeId: NodeId });
 
+/** Waits until the state has revoked the leases, and no grant of any leader is left. The standby has its own wait. */
+interface EndOfLeases {
+  readonly kind: "end-of-leases";
+  readonly leaseIds: readonly string[];
+}
+
+/** `order`, `moments`, `room` and `size` are for a node, and the others are the methods of `BackupStorage`. */
 export type Call =
   | { readonly kind: "order"; readonly order: NodeOrder }
   | { readonly kind: "moments" }
@@ -149,7 +158,7 @@ export function perform(
   const error = input.results.get(name)?.error;
   if (step !== undefined || error === undefined) return step;
   return fail(
-    describeError(error, effect.kind === "close" ? undefined : input.view.node(effect.nodeId)),
+    describeError(error, "nodeId" in effect ? input.view.node(effect.nodeId) : undefined),
   );
 }
 

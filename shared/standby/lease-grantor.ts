@@ -1,0 +1,73 @@
+/**
+ * Grants the leases of copies, on a standby and on the leader, and knows when they have ended. A primary starts the
+ * time of a lease before it asks, so a lease ends no later than its duration after the last grant.
+ */
+import type { NodeId } from "../model/ids.js";
+import { COPY_LEASE } from "../model/standby/replication.js";
+import type { Clock } from "../ports/clock.js";
+
+/** The primary's clock may be a tenth slower than the grantor's. */
+export const LEASE_END_MS = COPY_LEASE.durationMs + COPY_LEASE.durationMs / 10;
+
+/** How often a wait checks whether the revocation has arrived. */
+const REVOCATION_POLL_MS = 50;
+
+export interface LeaseGrantorOptions {
+  readonly clock: Clock;
+  /**
+   * The node that may renew the lease now. Undefined if the lease is unknown or revoked. It must read a state that
+   * survives a crash, because a revocation that is lost would let the lease begin again.
+   */
+  readonly holderOf: (leaseId: string) => NodeId | undefined;
+}
+
+/** Create it when no earlier grantor can answer a new request: at the start of the process, or of the leader's term. */
+export class LeaseGrantor {
+  readonly #options: LeaseGrantorOptions;
+  /** An earlier grantor may have granted any lease until this time. */
+  readonly #createdMs: number;
+  /** The time of the last grant of each lease, oldest first. */
+  readonly #grantedMs = new Map<string, number>();
+
+  constructor(options: LeaseGrantorOptions) {
+    this.#options = options;
+    this.#createdMs = options.clock.nowMs();
+  }
+
+  /** @returns those of the leases that the node holds */
+  grant(nodeId: NodeId, leaseIds: readonly string[]): string[] {
+    const { clock, holderOf } = this.#options;
+    const nowMs = clock.nowMs();
+    for (const [leaseId, grantedMs] of this.#grantedMs) {
+      if (nowMs < grantedMs + LEASE_END_MS) break;
+      this.#grantedMs.delete(leaseId);
+    }
+    const granted = leaseIds.filter((leaseId) => holderOf(leaseId) === nodeId);
+    for (const leaseId of granted) {
+      this.#grantedMs.delete(leaseId);
+      this.#grantedMs.set(leaseId, nowMs);
+    }
+    return granted;
+  }
+
+  /**
+   * Resolves once none of the leases can be granted, and every grant of this grantor and of its predecessors has ended.
+   * @throws the signal's reason
+   */
+  async untilEnded(leaseIds: readonly string[], signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const waitMs = Math.max(0, ...leaseIds.map((leaseId) => this.#waitMs(leaseId)));
+      if (waitMs === 0) return;
+      await this.#options.clock.sleep(waitMs, signal);
+    }
+  }
+
+  #waitMs(leaseId: string): number {
+    const { clock, holderOf } = this.#options;
+    const endMs = (this.#grantedMs.get(leaseId) ?? this.#createdMs) + LEASE_END_MS;
+    const remainingMs = Math.ceil(endMs - clock.nowMs());
+    return holderOf(leaseId) === undefined
+      ? remainingMs
+      : Math.max(remainingMs, REVOCATION_POLL_MS);
+  }
+}
