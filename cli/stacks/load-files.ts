@@ -147,6 +147,12 @@ export class FileLoader {
     let result = withEntries(file, { include: undefined });
     for (const item of node?.kind === "list" ? node.items : []) {
       const { entries } = this.#included(item, set);
+      const standby = entries.get("x-standby");
+      if (standby !== undefined)
+        this.#options.problems.warn(
+          standby.at,
+          "x-standby is ignored at the top of an included file: write volumes.NAME.x-standby",
+        );
       const included = map(
         [...entries].filter(([key]) => INCLUDED_SECTIONS.has(key)),
         file,

@@ -58,6 +58,7 @@ export async function planStack(
       : step;
   });
   const warnings = [
+    ...stack.warnings,
     ...plan.Warnings,
     ...disagreementWarnings(wanted.Services.map(({ Spec }) => Spec)),
     ...encryption.warnings,

@@ -35,6 +35,7 @@ export const CITED_TOPICS = [
   "routes headers-with-underscores",
   "routes when-a-host-is-lost",
   "stacks",
+  "standbys",
   "uploads",
   "volumes a-copy-whose-owner-is-unknown",
   "volumes when-the-node-is-not-available",

@@ -6,7 +6,10 @@ import { volumesAreReplicated } from "./volumes/local-volumes.js";
 import { REPLICATED_SUFFIX } from "./volumes/volume-key.js";
 
 /** `data@replicated` for `data`, and for `data-{{.Task.Slot}}`. Undefined unless its policy is `replicated`. */
-export function replicatedKey({ frame }: Service, source: string): string | undefined {
+export function replicatedKey(
+  { frame }: Pick<Service, "frame">,
+  source: string,
+): string | undefined {
   const { replicated = "" } = backupSettingsOf(frame.Labels).get(source) ?? {};
   if (BOOLEAN.parse(replicated.trim()) !== true) return undefined;
   const name = source

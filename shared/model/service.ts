@@ -77,7 +77,7 @@ export interface PreviousService {
 }
 
 /** Whether it is a global service or job, with one slot per node. */
-export function isGlobal({ frame: { Mode: mode = {} } }: Service): boolean {
+export function isGlobal({ frame: { Mode: mode = {} } }: Pick<Service, "frame">): boolean {
   return mode.Global !== undefined || mode.GlobalJob !== undefined;
 }
 

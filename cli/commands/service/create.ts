@@ -8,6 +8,7 @@ import type { Client, RequestOptions } from "../../daemon/client.js";
 import { checkLeaderKnowsSchedules } from "../../earlier-releases/check-managers.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { withServiceSettings } from "../../flags/settings.js";
+import { withStandbyFlags } from "../../flags/standby.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
@@ -94,7 +95,7 @@ async function resolvedSpec(
       ? { mode: "replicated-job", ...(!hasRetries && { "restart-condition": "none" }) }
       : {};
   const plain = specFromFlags({ ...defaults, ...flags }, container);
-  const spec = withServiceSettings(context, plain, flags);
+  const spec = withStandbyFlags(withServiceSettings(context, plain, flags), flags);
   await checkLeaderKnowsSchedules(context.client, spec);
   return {
     ...spec,

@@ -7,6 +7,7 @@ import { parseVariable } from "../../flags/key-values.js";
 import { float, int, toggle, uint } from "../../flags/numbers.js";
 import { SERVICE_SETTING_FLAGS } from "../../flags/settings.js";
 import { shellWords } from "../../flags/shell-words.js";
+import { STANDBY_FLAGS } from "../../flags/standby.js";
 import { WAIT_FLAGS } from "../../operations/apply-update.js";
 
 const ORDERS = words("start-first", "stop-first");
@@ -85,6 +86,7 @@ export const SHARED_FLAGS = {
   ...RESTART_FLAGS,
   ...UPDATE_FLAGS,
   ...SERVICE_SETTING_FLAGS,
+  ...STANDBY_FLAGS,
   ...ROLLBACK_FLAGS,
   ...HEALTH_FLAGS,
   "cap-add": list("Add Linux capabilities"),

@@ -9,6 +9,7 @@ import { checkLeaderKnowsSchedules } from "../../earlier-releases/check-managers
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { withServiceSettings } from "../../flags/settings.js";
+import { withStandbyFlags } from "../../flags/standby.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import {
   applyUpdate,
@@ -115,7 +116,7 @@ async function updateFrom(
   const completeFlags =
     flags.image === undefined ? flags : { ...flags, image: withDefaultTag(flags.image) };
   const plain = editedSpec(before.Spec, completeFlags);
-  const spec = withServiceSettings(context, plain, flags);
+  const spec = withStandbyFlags(withServiceSettings(context, plain, flags), flags, before.Spec);
   await checkLeaderKnowsSchedules(context.client, spec);
   const edited = await withOptionFlags(context, spec.TaskTemplate ?? {}, flags);
   const task = await withReferences(context.client, edited, flags);

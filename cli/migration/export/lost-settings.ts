@@ -12,6 +12,7 @@ import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
 import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
+import { standbyPolicyOf, standbySources } from "../../../shared/model/standby/standby-policy.js";
 import { SETTINGS } from "../../../shared/settings/core/settings.js";
 import { loadProject } from "../../stacks/project.js";
 import { requestedImage } from "../../stacks/specs/image-name.js";
@@ -72,6 +73,9 @@ function unapplied(spec: ServiceSpec): string[] {
     ...(hasPrimaryCheck(TaskTemplate) ? ["primary check"] : []),
     ...others,
     ...[...backupSettingsOf(Labels).keys()].map((volume) => `backups of ${volume}`),
+    ...standbySources(Labels)
+      .filter((volume) => standbyPolicyOf(Labels, volume))
+      .map((volume) => `standby of ${volume}`),
   ];
 }
 

@@ -1,6 +1,5 @@
 /** The top level of a Compose file: services, networks, volumes, secrets and configs. */
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
-import { STANDBY } from "../../../shared/model/settings/table/standby.js";
 import { emptyIfNull, listOf, mapOf, struct } from "../core/collections.js";
 import {
   anything,
@@ -25,6 +24,7 @@ import {
 } from "../core/yaml-tree.js";
 import { service } from "./service.js";
 import { groupShape } from "./settings.js";
+import { standby } from "./standby.js";
 import { driverOptions, labels } from "./values.js";
 
 /** The old `external.name` becomes `name`. */
@@ -92,7 +92,7 @@ const network = struct({
 const volume = struct({
   "x-backup": groupShape(BACKUP, { service: text }),
   "x-shared": flag,
-  "x-standby": groupShape(STANDBY),
+  "x-standby": standby,
   name: text,
   driver: text,
   driver_opts: driverOptions,
@@ -134,6 +134,7 @@ export const composeFile = struct({
   volumes: mapOf(external(volume)),
   secrets: mapOf(external(secret)),
   configs: mapOf(external(struct(FILE_KEYS))),
+  "x-standby": standby,
   models: ignored("a stack has no models", anything),
 });
 

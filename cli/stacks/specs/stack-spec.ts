@@ -4,6 +4,7 @@ import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { parseRoute, ROUTE_LABEL } from "../../../shared/model/route.js";
+import { STANDBY } from "../../../shared/model/settings/table/standby.js";
 import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
 import { decodeText } from "../../../shared/text-file.js";
@@ -26,6 +27,8 @@ import {
 import { isDefined, networksOf, type StackNetworks, stackNetworks } from "./networks.js";
 import { labelledRoutes } from "./routes.js";
 import { serviceSpec } from "./service-spec.js";
+import { settingTexts } from "./settings.js";
+import { stackStandbys, withStandbyLabels } from "./standbys.js";
 
 export interface ServiceRequest extends Dependent {
   readonly spec: ServiceSpec;
@@ -51,6 +54,7 @@ export interface StackSpec {
   readonly configs: readonly SecretSpec[];
   /** Each service comes after the services that it depends on. */
   readonly services: readonly StackService[];
+  readonly warnings: readonly string[];
 }
 
 /** @throws ComposeFileError with file and line of everything that does not fit */
@@ -71,7 +75,12 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
     [...(model[section] ?? [])]
       .map((entry) => report([section, entry[0]], () => fileObjectSpec(stack, entry, sources)))
       .filter((spec) => spec !== undefined);
-  const services = stackServices(stack, project, sources, report);
+  const plain = stackServices(stack, project, sources, report);
+  const specs = hasValidStandbys(model, report) ? plain.map((service) => service.spec) : undefined;
+  const standbys = specs && stackStandbys(stack, project, specs, problems);
+  const services = plain.map((service) =>
+    standbys ? { ...service, spec: withStandbyLabels(service.spec, standbys) } : service,
+  );
   const spec = {
     name: stack,
     networks: stackNetworks(stack, model),
@@ -79,6 +88,7 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
     generatedSecrets: generatedSpecs(stack, model.secrets),
     configs: fileObjects("configs"),
     services: inStartOrder(constrainedFirst(services), problems),
+    warnings: standbys?.warnings ?? [],
   };
   checkNetworkNames(project, problems);
   problems.throwErrors();
@@ -134,6 +144,14 @@ function stackServices(
       at,
     });
   });
+}
+
+function hasValidStandbys(model: ComposeFile, report: Report): boolean {
+  const ofVolumes = [...(model.volumes ?? [])].map(([key, volume]) =>
+    report(["volumes", key, "x-standby"], () => settingTexts(STANDBY, volume["x-standby"] ?? {})),
+  );
+  const ofFile = report(["x-standby"], () => settingTexts(STANDBY, model["x-standby"] ?? {}));
+  return [ofFile, ...ofVolumes].every((texts) => texts !== undefined);
 }
 
 function dependenciesOf({ depends_on: names }: ComposeService): Dependency[] {

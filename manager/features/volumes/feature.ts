@@ -17,6 +17,7 @@ import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
 import { volumeEvents } from "./monitoring/core/volume-events.js";
 import { explainVolumes } from "./operations/core/user-requests/explain-volumes.js";
 import { releaseFile } from "./operations/requests.js";
+import { checkStandbys } from "./records/core/check-standbys.js";
 import { dataWarnings, dryRunWarnings } from "./warnings/core/change-warnings.js";
 
 export const volumes: Feature = {
@@ -32,7 +33,10 @@ export const volumes: Feature = {
   metrics: [backupMetrics],
   loadPart: async () => (await import("./manager-part.js")).createPart,
   ownOperations: operationsOnVolumes,
-  checkServiceChange: checkBackupPolicies,
+  checkServiceChange(view, service, before) {
+    checkBackupPolicies(view, service, before);
+    checkStandbys(view, service, before);
+  },
   releaseFile,
   dataWarnings,
   dryRunWarnings,

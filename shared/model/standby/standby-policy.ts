@@ -10,6 +10,7 @@ export interface StandbyPolicy {
   readonly maxAgeMs: number;
 }
 
+const PREFIX = STANDBY.labelPrefix.replace(VOLUME, "");
 export const DEFAULT_MAX_AGE_MS = STANDBY.read({}).max_age;
 
 /** @param source the name of the volume as the service mounts it, with its placeholders */
@@ -19,6 +20,19 @@ export function standbyPolicyOf(
 ): StandbyPolicy | undefined {
   if (valueOf(STANDBY.rows.enabled, labels, source) !== true) return undefined;
   return { maxAgeMs: valueOf(STANDBY.rows.max_age, labels, source) ?? DEFAULT_MAX_AGE_MS };
+}
+
+/** Whether the volume has opted out, as with `x-standby: false`. */
+export function refusesStandby(labels: Labels | undefined, source: string): boolean {
+  return valueOf(STANDBY.rows.enabled, labels, source) === false;
+}
+
+/** The names of the volumes that the labels have any setting for. A label without a name gives an empty one. */
+export function standbySources(labels: Labels = {}): string[] {
+  const sources = Object.keys(labels)
+    .filter((label) => label.startsWith(PREFIX))
+    .map((label) => label.slice(PREFIX.length, label.lastIndexOf(".")));
+  return [...new Set(sources)];
 }
 
 export function standbyLabel(source: string, setting: Setting): string {

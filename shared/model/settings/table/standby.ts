@@ -12,12 +12,7 @@ export const STANDBY = group(
     page: "guides/standbys.md",
     place: "service",
     labelPrefix: `skep.standby.${VOLUME}`,
-    compose: {
-      section: "volume",
-      key: "x-standby",
-      implied: { enabled: "true" },
-      short: "enabled",
-    },
+    compose: { section: "volume", key: "x-standby" },
     unknown: "refused",
     isTrimmed: true,
   },
@@ -27,6 +22,8 @@ export const STANDBY = group(
       // With the notation of a flag, the value false would set no label.
       syntax: { ...BOOLEAN, notation: "boolean-or-text" },
       role: "operator",
+      flag: "standby",
+      hasOwnNotation: true,
     },
     max_age: {
       summary: "Start an older standby only on request",
@@ -37,6 +34,8 @@ export const STANDBY = group(
       ),
       default: "1m",
       role: "operator",
+      flag: "standby-max-age",
+      hasOwnNotation: true,
     },
   },
 );

@@ -20,6 +20,7 @@ import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { releasesOf } from "../../../../../store/records/core/read-releases.js";
 import { withoutRoutesOfKept } from "./kept-services.js";
+import { withPresentStandbys } from "./present-standbys.js";
 import { rollbackOrder } from "./rollback-order.js";
 
 const COMMANDS = ["preset", "dump", "load", "check", "archive"];
@@ -64,7 +65,10 @@ export function specsToRestore(
   const laterStates = [...laterReleases, { isWhole: false, specs: present }];
   const context = { restored, untouched, laterStates };
   return restored.map((spec) =>
-    volumesOf(spec).reduce((changed, volume) => withPresentPolicy(changed, volume, context), spec),
+    volumesOf(spec).reduce(
+      (changed, volume) => withPresentPolicy(changed, volume, context),
+      withPresentStandbys(spec, present),
+    ),
   );
 }
 
