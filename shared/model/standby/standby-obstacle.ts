@@ -2,6 +2,7 @@
 import type { ServiceFrame } from "../../docker-api/service-spec.js";
 import type { TaskSpec } from "../../docker-api/task-spec.js";
 import { replicatedKey } from "../replicated-volumes.js";
+import { isRouted } from "../route.js";
 import { isGlobal, serviceName } from "../service.js";
 import {
   localVolumes,
@@ -10,6 +11,7 @@ import {
   volumesStay,
 } from "../volumes/local-volumes.js";
 import { sharedVolumes } from "../volumes/shared-volumes.js";
+import { whyUnfenceable } from "./unfenceable.js";
 
 export interface MountingService {
   readonly frame: ServiceFrame;
@@ -53,5 +55,12 @@ function whyNoStandbyCanStart(
   if (source.includes(".Node.")) return "its name depends on the host";
   if (!volumesStay(frame.Labels))
     return `${name} has the label ${VOLUMES_STAY_LABEL}=false, and starts on any host without its data`;
-  return undefined;
+  const unfenceable = whyUnfenceable(template, isOnIngress(frame) ? "attached" : "detached");
+  return unfenceable && `of service ${name}: ${unfenceable}`;
+}
+
+/** A routed service without another network of the cluster joins the ingress network. */
+function isOnIngress(frame: ServiceFrame): boolean {
+  const ports = frame.EndpointSpec?.Ports ?? [];
+  return isRouted(frame) || ports.some(({ PublishMode }) => PublishMode !== "host");
 }
