@@ -8,6 +8,7 @@ import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
+import type { PoolAssignments } from "../../shared/model/standby/replication.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
 import { BACKLOG_SMALL, type RpcStream } from "../../shared/rpc/rpc-stream.js";
@@ -119,6 +120,11 @@ export class AgentConnection {
 
   setHolds(holds: readonly string[]): void {
     this.#session.setHolds(holds);
+    this.#schedule(0);
+  }
+
+  setPool(pool: PoolAssignments | undefined): void {
+    this.#session.setPool(pool);
     this.#schedule(0);
   }
 

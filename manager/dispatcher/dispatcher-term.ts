@@ -42,6 +42,7 @@ import { Liveness } from "./liveness/core/liveness.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./liveness/node-monitor.js";
 import { NodeProber, type NodeProberOptions } from "./liveness/node-prober.js";
 import { NodeWriter, type NodeWriterOptions } from "./liveness/node-writer.js";
+import { PoolPublisher } from "./pool-publisher.js";
 import type { Publisher, PublisherOptions } from "./publisher.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
@@ -76,6 +77,7 @@ export class DispatcherTerm {
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
+  readonly #pools: PoolPublisher;
   readonly #publishers: readonly Publisher[];
   /** The current session of each node. */
   readonly #connections = new Map<NodeId, AgentConnection>();
@@ -104,6 +106,8 @@ export class DispatcherTerm {
     this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
+    const addressOf = (nodeId: NodeId): string => prober.locate(nodeId)?.address ?? "";
+    this.#pools = new PoolPublisher({ store, sessions: this.#connections, addressOf });
     this.#publishers = options.publishers({ ...options, sessions: this.#connections });
   }
 
@@ -115,6 +119,7 @@ export class DispatcherTerm {
     const { store } = this.#options;
     for (const node of store.committed.nodes()) this.#monitor.expect(node.id);
     this.#sendHolds();
+    this.#pools.start();
     const watch = store.watch((batch) => {
       this.#onCommitted(batch);
     });
@@ -271,6 +276,7 @@ export class DispatcherTerm {
     const roots = trustedRoots(store.committed);
     if (roots !== undefined) connection.sendRoots(roots);
     connection.setHolds(this.#holds.get(nodeId) ?? []);
+    this.#pools.sessionStarted(nodeId);
     connection.start();
     for (const publisher of this.#publishers) publisher.sessionStarted(nodeId);
   }
@@ -285,6 +291,7 @@ export class DispatcherTerm {
   }
 
   #onCommitted(batch: CommittedBatch): void {
+    this.#pools.observe(batch.events);
     for (const event of batch.events) {
       this.#prefetcher.observe(event);
       if (event.type === "node") {

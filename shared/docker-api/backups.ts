@@ -104,7 +104,7 @@ interface OperationStart {
     | "list"
     | "restore-beside"
     | "verify-archive";
-  readonly By: "user" | "schedule" | "recovery";
+  readonly By: "user" | "schedule" | "recovery" | "standby";
   readonly StartedAt: string;
 }
 

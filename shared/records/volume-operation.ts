@@ -23,8 +23,11 @@ export const EndedOperation = Type.Object({
     "restore-beside",
     "verify-archive",
   ),
-  /** `recovery`: the policy began a restore because the volumes' node is lost, or the revert of such a restore. */
-  by: choice("user", "schedule", "recovery"),
+  /**
+   * `recovery`: the policy began a restore because the volumes' node is lost, or the revert of such a restore.
+   * `standby`: the move is a conversion.
+   */
+  by: choice("user", "schedule", "recovery", "standby"),
   startedAtMs: Type.Number(),
   endedAtMs: Type.Number(),
   result: choice("completed", "failed"),
@@ -243,7 +246,8 @@ export type DistributedRevert = Static<typeof DistributedRevert>;
 export const Move = Type.Object({
   ...COMMON,
   operation: choice("move"),
-  by: choice("user"),
+  /** `standby`: it is a conversion, which moves copies into the pool of their own node. */
+  by: choice("user", "standby"),
   named: Named,
   nodeId: NodeIdText,
   ...NODE_CHOICE,

@@ -84,6 +84,8 @@ export const Standby = Type.Object({
   ),
   /** This node receives rounds too, and takes the place of `node` once it has a moment. */
   nextNodeId: Type.Optional(Type.Unsafe<NodeId>(Text)),
+  /** No service asks for the standby any more. It counts until the leader has heard from its primary. */
+  isEnding: Type.Optional(Type.Boolean()),
 });
 export type Standby = Static<typeof Standby>;
 
@@ -116,6 +118,12 @@ export const VolumeFacts = Type.Object({
   /** Since when the node of the current copy is down. Only the volumes of replicas have it. */
   downSinceMs: Type.Optional(Type.Number()),
   standby: Type.Optional(Standby),
+  /** The former primaries and standbys that still have snapshots, and since when no round has needed them. */
+  unusedSnapshots: Type.Optional(
+    Type.Array(Type.Object({ nodeId: Type.Unsafe<NodeId>(Text), sinceMs: Type.Number() })),
+  ),
+  /** The nodes that may still have snapshots of content that a user has removed. */
+  snapshotsToDrop: Type.Optional(Type.Array(Type.Unsafe<NodeId>(Text))),
   backups: BackupLog,
 });
 export type VolumeFacts = Static<typeof VolumeFacts>;

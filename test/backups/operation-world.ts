@@ -300,12 +300,13 @@ export class OperationWorld {
       );
     const description = {
       ...before,
+      ...this.ports.described[nodeId],
       Volumes: Object.fromEntries(own.map(({ labels, name }) => [name, labels["skep.slot"] ?? ""])),
       RestoredVolumes: labelled("skep.restored"),
       VolumeDetails: Object.fromEntries(
-        own.map(({ id, labels, name, options = {} }) => [
+        own.map(({ id, isPooled, labels, name, options = {} }) => [
           name,
-          { ID: id, Labels: labels, Options: options },
+          { ID: id, Labels: labels, Options: options, ...(isPooled && { Pooled: true }) },
         ]),
       ),
     };

@@ -19,6 +19,7 @@ import type {
   OrderContext,
 } from "../../manager/features/volumes/operations/transport/node-volumes.js";
 import { abortable } from "../../shared/async/signals.js";
+import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
@@ -32,6 +33,7 @@ export interface DiskVolume {
   text: string;
   labels: Record<string, string>;
   options?: Record<string, string>;
+  isPooled?: boolean;
 }
 
 export class ScriptedPorts implements NodeVolumes, BackupStorage {
@@ -61,6 +63,8 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
     },
     sizeOf: () => Promise.resolve(this.sizes.volume),
   };
+  /** What each node reports beside its volumes. */
+  readonly described: Record<string, NodeDescription> = {};
   onChange = (): void => undefined;
   readonly #hooks = new Map<string, () => unknown>();
   readonly #open = new Set<string>();
@@ -88,15 +92,22 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
     return this.disks.find((one) => one.node === node && one.name === name);
   }
 
-  async carryOut(node: string, order: NodeOrder, { onProgress, signal }: OrderContext) {
+  async carryOut(node: string, order: NodeOrder, context: OrderContext) {
+    const { onMoments, onProgress, signal } = context;
     await this.#call(`${describeOrder(order)} on ${node}`, signal);
     if (order.kind === "create")
       this.disks.push({ node, ...order.copy, text: "", labels: order.labels });
     if (order.kind === "discard") this.disks = this.disks.filter(({ id }) => id !== order.copy.id);
     if (order.kind === "copy") {
-      const copy = { ...this.find(order.from.nodeId, order.from.name)!, node, ...order.to };
+      const { isPooled = false, from, to } = order;
+      const copy = { ...this.find(from.nodeId, from.name)!, node, ...to, isPooled };
       this.disks = [...this.disks.filter(({ id }) => id !== copy.id), copy];
       onProgress?.({ bytes: copy.text.length, totalBytes: copy.text.length });
+    }
+    if (order.kind === "moments") onMoments?.({ moments: [], transfers: [] });
+    if (order.kind === "drop-snapshots") {
+      const { [order.key]: _dropped, ...Replications } = this.described[node]?.Replications ?? {};
+      this.described[node] = { ...this.described[node], Replications };
     }
     if (order.kind === "rename") {
       if (this.find(node, order.to)) throw new FailedPreconditionError("the name is taken");

@@ -8,6 +8,7 @@ import type { Fence } from "../../../shared/model/fence.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { type NodeNetworks, withoutOwnPeers } from "../../../shared/model/node-networks.js";
 import { Differ } from "../../../shared/model/patch.js";
+import type { PoolAssignments } from "../../../shared/model/standby/replication.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { StoreView } from "../../store/core/view.js";
 import { assignedTasks, isAssignedTo, SentTemplates } from "./assignments.js";
@@ -41,6 +42,8 @@ export class AssignmentSession {
   #areNetworksPending = false;
   #holds: readonly string[] = [];
   #areHoldsPending = false;
+  #pool: PoolAssignments | undefined;
+  #isPoolPending = false;
 
   /** @param networksAs `whole` for an agent of an earlier release */
   constructor(nodeId: NodeId, networksAs: "patch" | "whole" = "whole") {
@@ -64,6 +67,11 @@ export class AssignmentSession {
     this.#holds = holds;
   }
 
+  setPool(pool: PoolAssignments | undefined): void {
+    this.#isPoolPending ||= JSON.stringify(pool) !== JSON.stringify(this.#pool);
+    this.#pool = pool;
+  }
+
   /** The agent missed a message, or there are too many changes. */
   needsFullSync(): void {
     this.#pending = "complete";
@@ -78,7 +86,8 @@ export class AssignmentSession {
       this.#pending === "complete" ||
       this.#changed.size > 0 ||
       this.#areNetworksPending ||
-      this.#areHoldsPending
+      this.#areHoldsPending ||
+      this.#isPoolPending
     );
   }
 
@@ -100,6 +109,7 @@ export class AssignmentSession {
     this.#networks = networks;
     this.#areNetworksPending = false;
     this.#areHoldsPending = false;
+    this.#isPoolPending = false;
     this.#pending = "incremental";
     this.#changed.clear();
     this.#sequence += 1;
@@ -115,6 +125,7 @@ export class AssignmentSession {
       templates,
       ...networkFields,
       ...(this.#holds.length > 0 && { holds: this.#holds }),
+      ...(this.#pool && { pool: this.#pool }),
       ...this.#dependencies.missing(view, tasks),
     };
   }

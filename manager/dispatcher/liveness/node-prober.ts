@@ -102,6 +102,15 @@ export class NodeProber {
     return verdict;
   }
 
+  /** Where other nodes reach the node. A worker that has not connected in this term is expected at the default port. */
+  locate(nodeId: NodeId): ProbedNode | undefined {
+    const { manager, status } = this.#options.store.committed.node(nodeId) ?? {};
+    if (manager?.address) return { nodeId, address: manager.address, role: "manager" };
+    if (!status?.address) return undefined;
+    const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
+    return { nodeId, address: formatHostPort({ host: status.address, port }), role: "worker" };
+  }
+
   #isIsolated(suspects: readonly NodeId[], fresh: readonly NodeId[]): boolean {
     const { liveness, nodeId } = this.#options;
     const isOther = (id: NodeId): boolean => id !== nodeId;
@@ -111,19 +120,7 @@ export class NodeProber {
     return silent.length >= SILENT_IF_ISOLATED && !fresh.some(isOther);
   }
 
-  /** A worker that has not connected in this term is expected at the default port. */
   #describe(nodeIds: readonly NodeId[]): readonly ProbedNode[] {
-    const nodes: ProbedNode[] = [];
-    for (const nodeId of nodeIds) {
-      const { manager, status } = this.#options.store.committed.node(nodeId) ?? {};
-      if (manager?.address) {
-        nodes.push({ nodeId, address: manager.address, role: "manager" });
-      } else if (status?.address) {
-        const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
-        const address = formatHostPort({ host: status.address, port });
-        nodes.push({ nodeId, address, role: "worker" });
-      }
-    }
-    return nodes;
+    return nodeIds.map((nodeId) => this.locate(nodeId)).filter((node) => node !== undefined);
   }
 }

@@ -20,7 +20,7 @@ export interface PoolAssignments {
 export interface Replication {
   readonly primaryId: NodeId;
   readonly receiverId: NodeId;
-  /** `host:port` of the receiver. */
+  /** `host:port` of the receiver. Empty if that node has been removed. */
   readonly address: string;
   /** It names the set among those of the two nodes, and stays the same while volumes join and leave. */
   readonly setName: string;

@@ -35,6 +35,11 @@ export function standbySources(labels: Labels = {}): string[] {
   return [...new Set(sources)];
 }
 
+/** Whether the labels ask for the standby of any volume. */
+export function asksForStandby(labels: Labels | undefined): boolean {
+  return standbySources(labels).some((source) => standbyPolicyOf(labels, source) !== undefined);
+}
+
 export function standbyLabel(source: string, setting: Setting): string {
   return setting.label.replace(VOLUME, () => source);
 }

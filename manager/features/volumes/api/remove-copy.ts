@@ -8,9 +8,12 @@ import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { idempotent } from "../../../api/request-input.js";
 import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { nodesWithSnapshots } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { VOLUME_ACCESS } from "../memory.js";
+import { afterRemoval } from "../operations/core/standbys/drop-snapshots.js";
 import { type CopyChoice, copyToAccess } from "../operations/core/user-requests/choose-copy.js";
 import { isOnNoNode } from "../operations/core/user-requests/list-volumes.js";
 import {
@@ -42,7 +45,8 @@ export async function removeCopy(
   const node = reachableNode(store.committed, copy);
   checkUnused(store.committed, copy);
   const key = copy.Key ?? "";
-  if (copy.Role === "current" && predatesRestoredState(findVolume(store.committed, key)))
+  const before = findVolume(store.committed, key);
+  if (copy.Role === "current" && predatesRestoredState(before))
     await writerFor(request, context).update((tx) => expectRemoval(tx, key));
   if (id === undefined || node.description?.VolumeDetails === undefined) {
     await volumes.remove(node.id, name, signal);
@@ -50,6 +54,8 @@ export async function removeCopy(
   }
   await volumes.carryOut(node.id, { kind: "discard", copy: { name, id } }, { signal });
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
+  if (copy.Role === "current" && before !== undefined && hasSnapshots(store.committed, before))
+    await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
 }
 
 function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
@@ -69,6 +75,17 @@ function expectRemoval(tx: Transaction, key: string): void {
     putVolume(tx, { ...volume, copies: volume.copies.map(({ doubt: _settled, ...copy }) => copy) });
 }
 
+function hasSnapshots(view: StoreView, { key, standby }: Volume): boolean {
+  return standby !== undefined || nodesWithSnapshots(view, key).length > 0;
+}
+
+/** @param before the record before the removal of its current copy, which may have taken the record along */
+function giveUpSnapshots(tx: Transaction, before: Volume, copyId: string): void {
+  const volume = findVolume(tx.view, before.key) ?? before;
+  const { id = copyId } = currentCopy(volume) ?? {};
+  if (id === copyId) putVolume(tx, afterRemoval(tx.view, volume, copyId));
+}
+
 function forget(tx: Transaction, choice: CopyChoice): void {
   const copy = copyToRemove(tx.view, choice);
   const volume = findVolume(tx.view, copy.Key ?? "");
@@ -76,5 +93,6 @@ function forget(tx: Transaction, choice: CopyChoice): void {
     throw new FailedPreconditionError(
       `node ${copy.Hostname} has just reported volume ${choice.volume} again, so nothing was removed`,
     );
-  putVolume(tx, { ...volume, copies: volume.copies.filter(({ id }) => id !== copy.CopyID) });
+  if (copy.Role === "current") giveUpSnapshots(tx, volume, copy.CopyID ?? "");
+  else putVolume(tx, { ...volume, copies: volume.copies.filter(({ id }) => id !== copy.CopyID) });
 }

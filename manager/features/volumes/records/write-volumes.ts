@@ -13,6 +13,8 @@ const REMOVABLE_FACTS = {
   memberOf: undefined,
   downSinceMs: undefined,
   standby: undefined,
+  unusedSnapshots: undefined,
+  snapshotsToDrop: undefined,
 };
 
 /** @throws FailedPreconditionError a manager is too old for records */

@@ -44,6 +44,9 @@ import { planFailback } from "./replace/failback.js";
 import { planHandover } from "./replace/handover.js";
 import { planRecovery } from "./replace/recovery.js";
 import { planReplacement } from "./replace/replace.js";
+import { planConversion } from "./standbys/convert.js";
+import { planSnapshots } from "./standbys/drop-snapshots.js";
+import { planStandby } from "./standbys/plan-standby.js";
 import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
 
@@ -55,6 +58,9 @@ const PLANS = {
   copies: planCopies,
   holders: planHolders,
   archive: planArchive,
+  standby: planStandby,
+  conversion: planConversion,
+  snapshots: planSnapshots,
 };
 
 /** The id of an operation, or the key of a volume, follows the slash. */

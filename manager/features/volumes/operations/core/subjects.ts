@@ -4,19 +4,29 @@ import type { Volume } from "../../../../../shared/records/volume.js";
 import {
   allOperations,
   allVolumes,
+  findVolume,
   operationOf,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  allSets,
+  nodesWithSnapshots,
+} from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreEvent } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { Subject } from "./planner.js";
 
+const TIMED_KINDS = ["conversion", "recovery", "schedule", "snapshots", "standby"];
+
 export function allSubjects(view: StoreView, unclosed: readonly string[]): Subject[] {
   const operationIds = [...allOperations(view).map(({ id }) => id), ...unclosed];
-  const volumes = allVolumes(view).filter(needsPlanner);
+  const all = allVolumes(view);
+  const volumes = all.filter(needsPlanner);
   return [
     ...operationIds.map((id): Subject => `operation/${id}`),
     `schedule/${CLUSTER_BACKUP}`,
     ...volumes.flatMap(({ key }) => subjectsOfVolume(key)),
+    ...all.flatMap((volume) => subjectsOfStandby(view, volume)),
+    ...subjectsOfSets(view),
   ];
 }
 
@@ -35,18 +45,43 @@ export function affectedSubjects(
   const record = type === "record" ? (after ?? before) : undefined;
   if (record?.kind === "repository") return ["all"];
   if (record?.kind === "volume-operation")
-    return [`operation/${record.key}`, ...record.facts.volumes.flatMap(subjectsOfVolume)];
+    return [
+      `operation/${record.key}`,
+      ...record.facts.volumes.flatMap(subjectsOfVolume),
+      ...subjectsAroundStandbys(view, record.facts.volumes),
+    ];
   if (record?.kind !== "volume") return [];
   const operation = operationOf(view, record.key);
   return [
     ...subjectsOfVolume(record.key),
+    ...subjectsAroundStandbys(view, [record.key]),
     ...(operation ? [`operation/${operation.id}` as const] : []),
   ];
 }
 
 /** Whether the subject's waits can be for tasks, or for other subjects. The others wait for a time. */
 export function followsEveryCommit(subject: Subject): boolean {
-  return !subject.startsWith("schedule/") && !subject.startsWith("recovery/");
+  return !TIMED_KINDS.some((kind) => subject.startsWith(`${kind}/`));
+}
+
+/** A volume that joins or leaves a set can change the first volume of any set. */
+function subjectsAroundStandbys(view: StoreView, keys: readonly string[]): Subject[] {
+  const own = keys
+    .map((key) => findVolume(view, key))
+    .filter((volume) => volume !== undefined)
+    .flatMap((volume) => subjectsOfStandby(view, volume));
+  return [...own, ...subjectsOfSets(view)];
+}
+
+function subjectsOfSets(view: StoreView): Subject[] {
+  return allSets(view).map(([first]): Subject => `standby/${first?.key ?? ""}`);
+}
+
+function subjectsOfStandby(view: StoreView, volume: Volume): Subject[] {
+  const { key, snapshotsToDrop, standby, unusedSnapshots } = volume;
+  if (standby !== undefined) return [`conversion/${key}`, `snapshots/${key}`];
+  const isRecorded = (snapshotsToDrop ?? unusedSnapshots) !== undefined;
+  return isRecorded || nodesWithSnapshots(view, key).length > 0 ? [`snapshots/${key}`] : [];
 }
 
 function subjectsOfVolume(key: string): Subject[] {

@@ -5,7 +5,10 @@ import type { Volume } from "../../../../../shared/records/volume.js";
 import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
 import { isNumbered, userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
-import { mayHaveBackups } from "../../../../scheduling/volumes/core/model/volume-state.js";
+import {
+  hasStandby,
+  mayHaveBackups,
+} from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { recordUse } from "./record-use.js";
 
@@ -55,6 +58,8 @@ function holdsSomething(view: StoreView, volume: Volume): boolean {
   return (
     copies.some(({ nodeId }) => view.node(nodeId) !== undefined) ||
     mayHaveBackups(view, volume) ||
+    hasStandby(view, volume) ||
+    (volume.snapshotsToDrop ?? volume.unusedSnapshots) !== undefined ||
     backups.snapshots.length + backups.incomplete.length > 0 ||
     operationOf(view, key) !== undefined ||
     (copies.length > 0 &&

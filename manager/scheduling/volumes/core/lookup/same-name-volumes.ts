@@ -5,7 +5,7 @@ import { type Service, serviceName } from "../../../../../shared/model/service.j
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { parseSlot } from "../model/mounts.js";
-import { currentNode, isSpare, mayHaveBackups } from "../model/volume-state.js";
+import { currentNode, hasStandby, isSpare, mayHaveBackups } from "../model/volume-state.js";
 
 export interface NamedCopy {
   readonly volume: Volume;
@@ -21,7 +21,7 @@ export class SameNameVolumes {
   readonly byNode = new Map<NodeId, NamedCopy>();
   /** The volume whose current copy is about to get the name on each node. */
   readonly arriving = new Map<NodeId, Volume>();
-  /** The volumes with backups whose current copy is on no node that is ready. */
+  /** The volumes with backups or a standby whose current copy is on no node that is ready. */
   lost: readonly Volume[];
   /** The outdated copies that still have the name, on nodes that are ready. */
   readonly outdated: readonly NamedCopy[];
@@ -35,9 +35,8 @@ export class SameNameVolumes {
     for (const volume of all) this.#enter(volume);
     this.lost = all.filter((volume) => {
       const node = currentNode(view, volume);
-      return (
-        mayHaveBackups(view, volume) && (node?.status.state !== "ready" || isUnconfirmed(node))
-      );
+      const isElsewhere = mayHaveBackups(view, volume) || hasStandby(view, volume);
+      return isElsewhere && (node?.status.state !== "ready" || isUnconfirmed(node));
     });
     const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");
     this.spares = others.filter(({ copy, volume }) => isSpare(volume, copy));

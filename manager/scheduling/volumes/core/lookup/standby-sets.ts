@@ -1,12 +1,17 @@
 /** Finds the volumes that have a standby, and the sets that they form (docs/design/standbys.md). */
 import { Multimap } from "../../../../../shared/core/multimap.js";
+import type { ReplicationReport } from "../../../../../shared/docker-api/pool.js";
+import type { NodeId } from "../../../../../shared/model/ids.js";
+import type { Node } from "../../../../../shared/model/node.js";
 import type { Standby, Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { slotName } from "../model/mounts.js";
+import { isCommitted } from "../model/operation-kinds.js";
 import { currentCopy } from "../model/volume-state.js";
-import { nodeOfCopy, operationOf, volumesNamed } from "./read-volumes.js";
+import { findVolume, nodeOfCopy, operationOf, volumesNamed } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 import { usersOf } from "./volume-users.js";
 
@@ -43,6 +48,64 @@ export function revokingOperation(view: StoreView, { key, standby }: Volume): st
   if (standby?.node === undefined || operation?.epoch !== epochOf(view)) return undefined;
   const revokes = "revokes" in operation ? operation.revokes : undefined;
   return revokes?.includes(standby.node.leaseId) === true ? operation.id : undefined;
+}
+
+/** The nodes that get rounds of the volume: its standby, the next one, and the target of its move. */
+export function receiversOf(view: StoreView, volume: Volume): readonly NodeId[] {
+  const { standby } = volume;
+  if (standby === undefined) return [];
+  const ids = [standby.node?.id, standby.nextNodeId, targetOfRounds(view, volume)];
+  return [...new Set(ids.filter((id) => id !== undefined))];
+}
+
+/** A move uses rounds if all its copies are pooled and should have a standby, and its target can have a pool. */
+function targetOfRounds(view: StoreView, volume: Volume): NodeId | undefined {
+  const move = operationOf(view, volume.key);
+  if (move?.operation !== "move" || move.epoch !== epochOf(view)) return undefined;
+  const { nodeId, volumes } = move;
+  const pool = view.node(nodeId)?.description?.Pool;
+  if (isCommitted(move) || pool === undefined || pool.Unavailable !== undefined) return undefined;
+  const canBeSent = (member: Volume | undefined): boolean => {
+    const copy = member && currentCopy(member);
+    return copy === undefined || (member?.standby !== undefined && isPooled(view, copy));
+  };
+  const isElsewhere = (currentCopy(volume)?.nodeId ?? nodeId) !== nodeId;
+  return isElsewhere && volumes.every((key) => canBeSent(findVolume(view, key)))
+    ? nodeId
+    : undefined;
+}
+
+export function replicationReport(
+  node: Node | undefined,
+  key: string,
+): ReplicationReport | undefined {
+  const reports = node?.description?.Replications ?? {};
+  return Object.hasOwn(reports, key) ? reports[key] : undefined;
+}
+
+/** The nodes that have reported snapshots of the volume, ordered by id. They may be down. */
+export function nodesWithSnapshots(view: StoreView, key: string): readonly Node[] {
+  const ids = view.index(SnapshotHolders).nodesOfKey.get(key).sort();
+  return ids.map((id) => view.node(id)).filter((node) => node !== undefined);
+}
+
+class SnapshotHolders implements StateIndex {
+  readonly nodesOfKey = new Multimap<NodeId>();
+
+  constructor(view: StoreView) {
+    for (const node of view.nodes()) this.#edit("add", node);
+  }
+
+  changed(event: StoreEvent): void {
+    if (event.type !== "node") return;
+    if (event.before !== undefined) this.#edit("delete", event.before);
+    if (event.after !== undefined) this.#edit("add", event.after);
+  }
+
+  #edit(how: "add" | "delete", { description, id }: Node): void {
+    for (const [key, { HasSnapshots }] of Object.entries(description?.Replications ?? {}))
+      if (HasSnapshots === true) this.nodesOfKey[how](key, id);
+  }
 }
 
 /** A list asks for the set of each volume, so the sets are kept until the state changes. */

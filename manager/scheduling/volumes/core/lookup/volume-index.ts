@@ -10,6 +10,8 @@ import type { Node } from "../../../../../shared/model/node.js";
 import type { Revision } from "../../../../../shared/model/revision.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
+import { STANDBY_FORMAT } from "../../../../../shared/model/standby/replication.js";
+import { asksForStandby } from "../../../../../shared/model/standby/standby-policy.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
@@ -18,11 +20,19 @@ import type { Volume } from "../../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 import type { StoreEvent } from "../../../../store/core/change.js";
 import { epochOf } from "../../../../store/core/epoch.js";
+import { becameReadable } from "../../../../store/core/manager-formats.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { declaredSources, distributedPolicy } from "../model/distributed.js";
-import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "../model/mounts.js";
+import {
+  hasPlaceholders,
+  isNumbered,
+  namesOfTask,
+  parseSlot,
+  sourcesOf,
+  sourcesOfName,
+} from "../model/mounts.js";
 import { isAutomatic } from "../model/operation-kinds.js";
 import { copyNamesOn, type Report, reportOf } from "../model/reports.js";
 import { hasBackups, recordNameOf } from "../model/volume-state.js";
@@ -53,6 +63,7 @@ export class VolumeIndex implements StateIndex {
   /** Release 0.3.0 has left copies whose names say nothing of their volumes. */
   readonly #recordsOfCopyName = new Multimap<string>();
   readonly #standbyKeysOfName = new Multimap<string>();
+  readonly #askingForStandby = new Set<ServiceId>();
   readonly #operations = new Map<string, VolumeOperation>();
   /** Thousands of backups can wait for their turn, and each reads this after every commit. */
   #sortedOperations: readonly VolumeOperation[] | undefined;
@@ -106,7 +117,12 @@ export class VolumeIndex implements StateIndex {
 
   /** The names of which a volume may have a standby, sorted. */
   standbyNames(): readonly string[] {
-    return [...this.#standbyKeysOfName.keys()].sort();
+    const mounted = [...this.#askingForStandby]
+      .map((id) => this.#view.service(id))
+      .filter((service) => service !== undefined)
+      .flatMap((service) => sourcesOf(this.#view, service));
+    const names = [...this.#standbyKeysOfName.keys(), ...mounted];
+    return [...new Set(names.filter((name) => !hasPlaceholders(name)))].sort();
   }
 
   named(name: string): SameNameVolumes {
@@ -122,12 +138,7 @@ export class VolumeIndex implements StateIndex {
 
   /** The records as they are in the store, ordered by key. */
   stored(name: string): Volume[] {
-    return this.#keysOfName
-      .get(name)
-      .sort()
-      .map((key) => findRecord(this.#view, "volume", key))
-      .filter((record) => record !== undefined)
-      .map(({ facts, key }) => ({ key, ...facts }));
+    return this.#storedOf(this.#keysOfName.get(name));
   }
 
   /** The running operations, ordered by id. */
@@ -174,6 +185,49 @@ export class VolumeIndex implements StateIndex {
 
   /** The names whose volumes the event may change, some of them repeatedly. */
   namesAffectedBy(event: StoreEvent): readonly string[] {
+    const own = this.#ownNames(event);
+    const hasStandbys = this.#askingForStandby.size > 0 || !this.#standbyKeysOfName.isEmpty;
+    if (!hasStandbys) return own;
+    if (event.type === "node" && becameReadable(this.#view, event.before, STANDBY_FORMAT))
+      return this.names();
+    return [...own, ...this.#namesOfGroups(this.#slotsChangedBy(event))];
+  }
+
+  #slotsChangedBy(event: StoreEvent): readonly string[] {
+    if (event.type === "record")
+      return beforeAndAfter(event).flatMap(({ facts, kind }) =>
+        kind === "volume" ? facts.slots : [],
+      );
+    if (event.type !== "service" || !changesMounts(event)) return [];
+    const keys = beforeAndAfter(event).flatMap(({ frame }) =>
+      this.#keysOfOwner.get(frame.Name ?? ""),
+    );
+    return this.#storedOf(keys).flatMap(({ slots }) => slots);
+  }
+
+  /** A standby extends to the volumes that slots connect, however indirectly. */
+  #namesOfGroups(first: readonly string[]): readonly string[] {
+    const slots = new Set(first.filter(isNumbered));
+    const keys = new Set<string>();
+    for (const slot of slots) {
+      const unseen = this.keysOfSlot(slot).filter((key) => !keys.has(key));
+      for (const volume of this.#storedOf(unseen)) {
+        keys.add(volume.key);
+        for (const linked of volume.slots.filter(isNumbered)) slots.add(linked);
+      }
+    }
+    return [...keys].map(recordNameOf);
+  }
+
+  #storedOf(keys: readonly string[]): Volume[] {
+    return keys
+      .toSorted()
+      .map((key) => findRecord(this.#view, "volume", key))
+      .filter((record) => record !== undefined)
+      .map(({ facts, key }) => ({ key, ...facts }));
+  }
+
+  #ownNames(event: StoreEvent): readonly string[] {
     if (event.type === "task") {
       const task = event.after ?? event.before;
       const isRelevant =
@@ -190,12 +244,7 @@ export class VolumeIndex implements StateIndex {
         ? beforeAndAfter(event).flatMap(namesInRecord)
         : this.names();
     if (event.type === "revision") return this.#namesOfRevisions(beforeAndAfter(event));
-    if (
-      event.type !== "service" ||
-      (event.before?.frame === event.after?.frame &&
-        event.before?.revision === event.after?.revision)
-    )
-      return [];
+    if (event.type !== "service" || !changesMounts(event)) return [];
     return beforeAndAfter(event).flatMap((service) => [
       ...declaredSources(service).keys(),
       ...this.#namesOfRevisions(this.#view.revisions(service.id)),
@@ -240,6 +289,9 @@ export class VolumeIndex implements StateIndex {
         .find((policy) => policy !== undefined),
       busyKeys: new Set(blocking.flatMap(({ volumes }) => volumes)),
       verifyingKeys: new Set(verifications.flatMap(({ volumes }) => volumes)),
+      ...(this.#askingForStandby.size > 0 && {
+        volumesOfSlot: (slot: string) => this.#storedOf(this.keysOfSlot(slot)),
+      }),
     };
   }
 
@@ -274,6 +326,7 @@ export class VolumeIndex implements StateIndex {
 
   #editService(how: Edit, service: Service): void {
     for (const key of declaredSources(service).keys()) this.#declarersOfName[how](key, service.id);
+    if (asksForStandby(service.frame.Labels)) this.#askingForStandby[how](service.id);
   }
 
   #editBackup(how: Edit, record: BackupRecord): void {
@@ -290,6 +343,7 @@ export class VolumeIndex implements StateIndex {
     if (kind !== "volume") return;
     this.#keysOfName[how](facts.name, key);
     if (facts.standby !== undefined) this.#standbyKeysOfName[how](facts.name, key);
+    if (facts.standby?.node !== undefined) this.#keysOfNode[how](facts.standby.node.id, key);
     for (const slot of facts.slots) {
       this.#keysOfOwner[how](parseSlot(slot).owner, key);
       this.#keysOfSlot[how](slot, key);
@@ -306,6 +360,10 @@ function onlyLogDiffers(before: StoredRecord | undefined, after: StoredRecord<"v
   const summary = ({ facts }: typeof after): string =>
     canonicalText({ ...facts, backups: hasBackups(facts) });
   return before?.kind === "volume" && summary(before) === summary(after);
+}
+
+function changesMounts({ after, before }: Changed<Service>): boolean {
+  return before?.frame !== after?.frame || before?.revision !== after?.revision;
 }
 
 function beforeAndAfter<T>({ after, before }: Changed<T>): T[] {

@@ -47,6 +47,13 @@ export function isRecovery(operation: VolumeOperation): operation is Recovery {
   );
 }
 
+/** Whether the operation moves copies into the pool of their own node. */
+export function isConversion(
+  operation: VolumeOperation | undefined,
+): operation is Move & { by: "standby" } {
+  return operation?.operation === "move" && operation.by === "standby";
+}
+
 /** A replacement has its node and its parts before it commits. */
 export function isCommitted(operation: VolumeOperation | undefined): operation is Committed {
   const committed = operation && "committed" in operation ? operation.committed : undefined;

@@ -39,6 +39,11 @@ export function mayHaveBackups(view: StoreView, volume: Volume): boolean {
   return settings !== undefined && knownEpoch !== volume.epoch;
 }
 
+/** Whether a node of the cluster is the volume's standby. It may be down. */
+export function hasStandby(view: StoreView, { standby }: Volume): boolean {
+  return standby?.node !== undefined && view.node(standby.node.id) !== undefined;
+}
+
 /** Whether the record has nothing but past operations, as after the restore of a mistyped name. Their clients read the result there. */
 export function hasOnlyHistory({ backups, copies, policy, slots }: Volume): boolean {
   return policy === undefined && copies.length + slots.length + backups.snapshots.length === 0;
@@ -59,6 +64,7 @@ export function currentNode(view: StoreView, volume: Volume): Node | undefined {
 export function hasContent(view: StoreView, volume: Volume): boolean {
   return (
     mayHaveBackups(view, volume) ||
+    hasStandby(view, volume) ||
     volume.copies.some(({ nodeId, role }) => role !== "scratch" && view.node(nodeId) !== undefined)
   );
 }
@@ -69,6 +75,7 @@ export function hasContent(view: StoreView, volume: Volume): boolean {
  */
 export function isLostMember(view: StoreView, volume: Volume): boolean {
   if (currentNode(view, volume) !== undefined || mayHaveBackups(view, volume)) return false;
+  if (hasStandby(view, volume)) return false;
   const current = currentCopy(volume);
   if (current?.doubt === "missing") return false;
   if (current === undefined && volume.copies.some((copy) => isSpare(volume, copy))) return false;

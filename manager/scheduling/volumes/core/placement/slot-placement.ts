@@ -97,7 +97,10 @@ export class SlotPlacement {
     if (awaited === undefined || place.wait !== undefined) return place;
     for (const name of names) {
       const { all, byNode } = sameNameVolumes(view, name);
-      if (!this.#stays && !all.some((volume) => mayHaveBackups(view, volume))) continue;
+      const matters = all.some(
+        (volume) => volume.standby !== undefined || mayHaveBackups(view, volume),
+      );
+      if (!this.#stays && !matters) continue;
       const { copy, volume } = (place.nodeId && byNode.get(place.nodeId)) ?? {};
       if (volume !== undefined && copy?.role === "current" && !mayBeOutdated(view, volume))
         continue;
@@ -114,10 +117,11 @@ export class SlotPlacement {
     return !isBusy && canBeFilled(this.#view, volume, this.#user) ? undefined : volume;
   }
 
-  /** Backups show that the content matters, whatever the service's label says. */
+  /** Backups and a standby show that the content matters, whatever the service's label says. */
   #binds(volume: Volume): boolean {
     const stays =
       this.#stays ||
+      volume.standby !== undefined ||
       mayHaveBackups(this.#view, volume) ||
       blockingOperationOf(this.#view, volume.key) !== undefined;
     return stays && hasContent(this.#view, volume);

@@ -18,6 +18,7 @@ import {
   currentCopy,
   currentNode,
   hasBackups,
+  hasStandby,
   isLostMember,
   mayHaveBackups,
 } from "../model/volume-state.js";
@@ -37,6 +38,8 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   const label = slot === undefined ? "" : `--label skep.slot=${slot} `;
   const empty = `start empty with \`docker volume create ${label}${name}\` on ${host ?? "a node"}`;
   const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
+  if (node?.status.state !== "ready" && hasStandby(view, volume))
+    return `volume "${name}" has lost its primary, and has a standby on ${volume.standby?.node?.hostname ?? ""}: see \`skep volume inspect ${key}\`, or ${empty}`;
   if (node?.status.state !== "ready" && !hasBackups(volume) && mayHaveBackups(view, volume))
     return `volume "${name}" may have backups that are newer than the restored state: find them with \`skep backup ls --refresh\`, or ${empty}`;
   if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))

@@ -9,6 +9,7 @@ import { isProvisional, optionsOf, reportOf } from "../model/reports.js";
 import { withPolicy } from "../model/volume-policy.js";
 import { currentCopy, currentNode, isLostMember } from "../model/volume-state.js";
 import type { Draft } from "./draft.js";
+import { withStandby } from "./follow-standby.js";
 
 /** A service finds its volumes when it is created again, but jobs with new names must not fill a record. */
 const FORMER_SLOTS_MAX = 256;
@@ -32,7 +33,11 @@ function completeRecord(draft: Draft, volume: Volume): Volume {
   const record = withPolicy(view, { ...volume, options, slots }, input.services);
   const copies = withOutdatedSetAside(draft, record);
   const distributedPolicy = record.key === input.name ? input.distributedPolicy : undefined;
-  return { ...record, copies, ...(distributedPolicy && { policy: distributedPolicy }) };
+  return withStandby(draft, {
+    ...record,
+    copies,
+    ...(distributedPolicy && { policy: distributedPolicy }),
+  });
 }
 
 /** Rule 5a. */

@@ -25,6 +25,8 @@ export interface VolumeInput {
   readonly busyKeys: ReadonlySet<string>;
   /** The keys of the volumes in an automatic verification, which concerns only their scratch copies. */
   readonly verifyingKeys: ReadonlySet<string>;
+  /** The stored volumes of any name that have the slot. Absent if no service of the cluster asks for a standby. */
+  readonly volumesOfSlot?: (slot: string) => readonly Volume[];
 }
 
 /** A copy that has got the volume's name since the record was stored. Only a candidate can replace the current copy. */
@@ -91,7 +93,8 @@ export class Draft {
     const volume = this.volumeOfSlot.get(slot);
     if (volume === undefined) return false;
     const labels = userOfSlot(this.view, slot)?.service.frame.Labels;
-    return volumesStay(labels) || hasBackups(volume) || this.isBusy(volume);
+    const matters = hasBackups(volume) || volume.standby !== undefined;
+    return volumesStay(labels) || matters || this.isBusy(volume);
   }
 
   /**
@@ -112,7 +115,7 @@ export class Draft {
 }
 
 /**
- * The disks may be ahead of a restored state, so its pending renames and removals of scratch copies are cancelled.
+ * The disks may be ahead of a restored state, so its pending renames and removals of scratch copies and snapshots are cancelled.
  * The current copy gets a `doubt`, by which the later steps know that the record may be older than the disks.
  */
 function inEpoch(volume: Volume, epoch: number): Volume {
@@ -121,5 +124,6 @@ function inEpoch(volume: Volume, epoch: number): Volume {
     ({ chosenAtMs: _outdated, renameTo: _cancelled, ...copy }): VolumeCopy =>
       copy.role === "current" ? { doubt: "earlier-epoch", ...copy } : { ...copy, role: "kept" },
   );
-  return { ...volume, epoch, copies };
+  const { snapshotsToDrop: _cancelled, unusedSnapshots: _outdated, ...kept } = volume;
+  return { ...kept, epoch, copies };
 }

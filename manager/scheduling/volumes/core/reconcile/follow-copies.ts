@@ -64,6 +64,9 @@ function followUnreported(
   const mayHaveMoved = copy.doubt !== undefined || copy.renameTo !== undefined;
   const isNeeded = volume.slots.some((slot) => userOfSlot(view, slot) !== undefined);
   if (copy.role === "current" && mayHaveMoved && isNeeded) return { ...copy, doubt: "missing" };
+  // The engine or its disk may have lost the copy. Only `skep volume rm` gives up its standby too.
+  if (copy.role === "current" && volume.standby?.node?.copyId === copy.id)
+    return { ...copy, doubt: "missing" };
 
   // Rule 1e.
   volume.removedCopies.push(copy);

@@ -198,7 +198,11 @@ function targetRefusal(view: StoreView, intent: Intent, node: Node): string | un
 }
 
 /** A copy of the same volume makes way, but that of another slot cannot. */
-function nameRefusal(view: StoreView, volumes: readonly Volume[], node: Node): string | undefined {
+export function nameRefusal(
+  view: StoreView,
+  volumes: readonly Volume[],
+  node: Node,
+): string | undefined {
   const taken = volumes.find((volume) => {
     const { copies, key, name } = volume;
     const isOwn = copies.some(({ id }) => reportsCopy(node, { id, name }));

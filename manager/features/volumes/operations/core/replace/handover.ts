@@ -79,15 +79,20 @@ function untilRenamed(run: Run, part: Part): Step | undefined {
   return waitUpTo(run, "renames", RENAME_LIMIT_MS) ?? fail(describeUnrenamed(run, key));
 }
 
-/** The node refuses unless its hold has lasted since the last pass. */
+/**
+ * The node refuses unless its hold has lasted since the last pass. A conversion has sealed its hold, and its original
+ * has lost the volume's name before any task has started.
+ */
 function discardOriginals(run: Run<Committed>, message: string): Step {
   const { operation, results, view } = run;
-  const holdId = holdIdOf(operation);
+  const proof = operation.by === "standby" ? {} : { holdId: holdIdOf(operation) };
   const problems: string[] = [];
   const step = firstStep(operation.parts, ({ formerId, key }) => {
     const original = findCopy(view, key, formerId);
     if (original === undefined) return undefined;
     const node = liveNodeOf(view, original);
+    if (operation.by === "standby" && node && original.renameTo !== undefined)
+      return waitUpTo(run, "renames", RENAME_LIMIT_MS) ?? fail(describeUnrenamed(run, key));
     const name = `discard ${key}`;
     const copy = { id: original.id, name: original.name };
     if (hasSucceeded(run, name)) {
@@ -101,7 +106,7 @@ function discardOriginals(run: Run<Committed>, message: string): Step {
       attempt(
         run,
         name,
-        orderEffect(node.id, { kind: "discard", copy, holdId }),
+        orderEffect(node.id, { kind: "discard", copy, ...proof }),
         "removing the original",
       )
     );

@@ -20,6 +20,7 @@ import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/moments.js";
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "../copies.js";
 import { chooseNode, firstKey } from "../nodes/choose-node.js";
+import { conversionSources } from "../standbys/convert.js";
 import { change, type Run, type Step } from "../step.js";
 import {
   checkParts,
@@ -74,7 +75,8 @@ function replaceCopies(run: RunWithParts<Replacement>): Step {
 
 function chooseSources(run: Run<Replacement>): readonly Source[] {
   const { operation, view } = run;
-  if (operation.operation === "move") return [];
+  if (operation.operation === "move")
+    return operation.by === "standby" ? conversionSources(view, operation.volumes) : [];
   if (operation.operation === "revert") return keptSources(view, operation).sources;
   const snapshotsOf = listedSnapshots(run, "list");
   if (operation.by !== "recovery") return chooseBackups(view, operation, snapshotsOf);
@@ -135,7 +137,10 @@ function commit(run: RunWithParts<Replacement>): Step {
     operation: {
       ...released(operation),
       // The originals of a move are known to equal their copies only while the hold lasts.
-      ...(stop && operation.operation === "move" && { stop: { ...stop, volumes: [] } }),
+      // The tasks of a conversion start on the node of that hold, so its originals are renamed instead.
+      ...(stop &&
+        operation.operation === "move" &&
+        operation.by !== "standby" && { stop: { ...stop, volumes: [] } }),
       step: "replacing the volume",
       committed: { message: describeParts(run), sequence: view.sequence },
     },
@@ -188,7 +193,11 @@ function describeParts(run: RunWithParts<Replacement>): string {
     if (part.source === "kept")
       return `volume ${part.key} has returned to the copy ${name} on ${hostname}`;
     const { size, unit } = inLargestUnit(copiedBytes(run, part));
-    return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}: ${Number(size.toPrecision(SIZE_DIGITS))}${unit}, compared`;
+    const way =
+      operation.by === "standby"
+        ? `into the pool of ${hostname}`
+        : `from ${origin.from ?? ""} to ${hostname}`;
+    return `volume ${part.key} moved ${way}: ${Number(size.toPrecision(SIZE_DIGITS))}${unit}, compared`;
   });
   if (operation.by === "recovery" && operation.operation === "revert")
     done.push("a service could not run on the replaced content, which is kept");

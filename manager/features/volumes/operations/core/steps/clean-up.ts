@@ -85,10 +85,11 @@ function rename(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): S
   const node = to === undefined ? undefined : nodeOfCopy(view, copy);
   if (to === undefined || node === undefined || !takesOrders(node)) return undefined;
   const running = operationOf(view, volume.key);
-  // A move removes its original instead.
+  // A move removes its original instead. That of a conversion must make way first.
   if (
     isCommitted(running) &&
     running.operation === "move" &&
+    running.by !== "standby" &&
     running.parts.some(({ formerId }) => formerId === id)
   )
     return undefined;
@@ -144,7 +145,10 @@ function takesOrders(node: Node): boolean {
 }
 
 /** One step that waits must not hold up the others, and an order that is under way is finished first. */
-function mostUrgent({ present }: VolumePlanningInput, steps: readonly Step[]): Step | undefined {
+export function mostUrgent(
+  { present }: VolumePlanningInput,
+  steps: readonly Step[],
+): Step | undefined {
   const active = steps.filter((step) => step.kind !== "wait");
   const underWay = active.find((step) => step.kind === "effect" && step.name === present?.name);
   const [soonestWait] = steps

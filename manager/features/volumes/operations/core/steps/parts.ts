@@ -84,7 +84,14 @@ export function copyParts(run: RunWithParts, holdId?: string): Step | undefined 
       id: part.formerId ?? "",
     };
     const to = { name: copyOfPart(view, part).name, id: part.copyId };
-    const effect = orderEffect(nodeId, { kind: "copy", from, to, ...(holdId && { holdId }) });
+    const place = run.operation.by === "standby" && { isPooled: true };
+    const effect = orderEffect(nodeId, {
+      kind: "copy",
+      from,
+      to,
+      ...place,
+      ...(holdId && { holdId }),
+    });
     return (
       untilConnected(run, from.nodeId) ??
       (holdId === undefined

@@ -123,7 +123,7 @@ function checkMembers(run: Run, content: Backup, members: readonly DiskPlace[]):
 function* candidates({ nodeId, operation, view }: Run<Filling>): Iterable<NodeId> {
   yield nodeId;
   const { operation: kind, volumes } = operation;
-  if (kind === "backup" || kind === "revert") return;
+  if (kind === "backup" || kind === "revert" || operation.by === "standby") return;
   if (operation.by === "user" && operation.mayChangeNode !== true) return;
   const homes = volumes
     .map((key) => homeOf(view, volumeOf(view, key))?.id)
