@@ -20,6 +20,7 @@ import { recordSchedules } from "../../compat/record/schedules.js";
 import { recordShop } from "../../compat/record/shop.js";
 import { recordSingleManager } from "../../compat/record/single-manager.js";
 import { recordSite } from "../../compat/record/site.js";
+import { recordStandbys } from "../../compat/record/standbys.js";
 import { recordThreeManagers } from "../../compat/record/three-managers.js";
 import { recordUnfinished } from "../../compat/record/unfinished.js";
 import {
@@ -56,6 +57,7 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["images", recordImages],
     ["canaries", recordCanaries],
     ["schedules", recordSchedules],
+    ["standbys", recordStandbys],
     ["unfinished", recordUnfinished],
   ])("%s", (_part, record) => recordAndOpen(record));
 
