@@ -149,7 +149,11 @@ class Follower {
 function progressRow({ Name, PlainText, Progress, Text }: OperationRow): ProgressRow {
   const id = printable(Name);
   const text = printable(Text);
-  if (!Progress?.TotalBytes) return { id, text, plainText: printable(PlainText ?? Text) };
+  if (!Progress?.TotalBytes) {
+    // The size of a snapshot's stream is not known before its end.
+    const sent = Progress?.Bytes ? `, ${humanSize(Progress.Bytes)}` : "";
+    return { id, text: text + sent, plainText: printable(PlainText ?? Text) };
+  }
   const { Bytes, TotalBytes } = Progress;
   const percent = Math.min(100, Math.floor((100 * Bytes) / TotalBytes));
   return {

@@ -19,7 +19,7 @@ export type ConfigId = Brand<string, "ConfigId">;
 export type AnyId = ClusterId | NodeId | ServiceId | TaskId | NetworkId | SecretId | ConfigId;
 
 /** Characters in an id: 25 base36 digits carry 129 bits. */
-const ID_LENGTH = 25;
+export const ID_LENGTH = 25;
 
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
 

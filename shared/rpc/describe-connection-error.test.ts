@@ -66,7 +66,7 @@ test.each<[string, () => Server | undefined, string]>([
   [
     "a server that closes the connection",
     () => createServer((socket) => socket.destroy()),
-    "it closed the connection immediately",
+    "it closed the connection immediately, as a host does that is not a manager",
   ],
 ])("%s", async (_, make, expected) => {
   const server = make();

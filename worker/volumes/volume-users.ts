@@ -49,19 +49,20 @@ export class VolumeUsers {
    * @param stopped what to do about stopped containers of users
    * @throws FailedPreconditionError a container runs, or has started meanwhile
    */
-  async whileIdle(
+  async whileIdle<T>(
     name: string,
     stopped: "allow" | "refuse",
-    work: (signal: AbortSignal) => Promise<void>,
+    work: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<T> {
     using idle = childController(signal);
     this.#failOnWriter(name, idle.signal).catch((error: unknown) => idle.abort(error));
     try {
       await this.#awaitIdle(name, stopped, idle.signal);
-      await work(idle.signal);
+      const result = await work(idle.signal);
       await this.#awaitIdle(name, stopped, idle.signal);
       idle.signal.throwIfAborted();
+      return result;
     } finally {
       idle.abort();
     }

@@ -4,6 +4,7 @@ import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metr
 import type { RouteTotal } from "../../routes/core/traffic-counter.js";
 import { routeMetrics } from "./route-metrics.js";
 import type { UsageByService } from "./service-usage.js";
+import { type StandbyFigures, standbyMetrics } from "./standby-metrics.js";
 
 export interface WorkerFigures {
   /** Whether the agent has a session with a manager. */
@@ -14,6 +15,8 @@ export interface WorkerFigures {
   /** Responses by code; absent on a host that needs no DNS server. */
   readonly dns?: readonly Sample[] | "down";
   readonly routes?: readonly RouteTotal[] | undefined;
+  /** Absent on a host without volumes. */
+  readonly standbys?: StandbyFigures | undefined;
 }
 
 /** @param figures undefined outside of a cluster: the metrics then have no samples */
@@ -57,5 +60,6 @@ export function workerMetrics(figures: WorkerFigures | undefined): readonly Metr
       samples: dns === undefined || dns === "down" ? [] : dns,
     },
     ...routeMetrics(figures?.routes ?? []),
+    ...standbyMetrics(figures?.standbys),
   ];
 }

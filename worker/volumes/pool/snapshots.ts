@@ -1,6 +1,7 @@
 /** The snapshots in the pool of a host. The simulation has its own in memory. */
 import type { Duplex } from "node:stream";
 
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { SnapshotName } from "../../../shared/model/standby/moment.js";
 
 export interface WantedSnapshot {
@@ -11,6 +12,9 @@ export interface WantedSnapshot {
   /** An earlier snapshot of this copy. It is used again if the copy has not changed since. */
   readonly previousId?: string;
 }
+
+/** `send` or `receive` has failed for the parent of a difference, so only a transfer of all content can succeed. */
+export class UnusableParentError extends FailedPreconditionError {}
 
 /** Each method throws a `ClusterError` that names the cause, such as a full pool. */
 export interface Snapshots {
