@@ -37,6 +37,7 @@ import { withKeepalived } from "../../worker/routes/floating/keepalived-engine.j
 import { Router } from "../../worker/routes/router.js";
 import { withRouter } from "../../worker/routes/router-engine.js";
 import { AssignedPool } from "../../worker/volumes/assigned-pool.js";
+import type { HostFence } from "../../worker/volumes/fence/host-fence.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
 import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
@@ -45,6 +46,7 @@ import { createAttachments, networkStateHandler } from "./create-attachments.js"
 import { createDiskGuard, type GuardParts } from "./create-disk-guard.js";
 import { createDiskMonitor, type DiskParts } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
+import { createFence } from "./create-fence.js";
 import { createLogs, type LogParts } from "./create-logs.js";
 import { createNetwork } from "./create-network.js";
 import { createProtection } from "./create-protection.js";
@@ -79,6 +81,7 @@ export class Worker {
   readonly #isolator: Isolator;
   readonly #protection: HostProtection;
   readonly #assignedPool = new AssignedPool();
+  readonly #fence: HostFence;
   readonly #agent: Agent;
   readonly #logs: LogParts;
   readonly #tunnels: TunnelConnector;
@@ -136,6 +139,8 @@ export class Worker {
       onChange: () => this.#agent.hostChanged(),
     });
     this.#guard = createDiskGuard(options, host, () => this.#agent);
+    const pool = this.#assignedPool;
+    this.#fence = createFence(options, { host, kernel, pool, agent: () => this.#agent });
     this.#usageSource = engine;
     this.attachments = createAttachments({
       nodeId,
@@ -237,6 +242,7 @@ export class Worker {
       (until) => this.#logs.keeper.run(until),
       (until) => this.#tunnels.run(until),
       (until) => this.#isolator.run(until),
+      (until) => this.#fence.run(until),
       async (until) => await this.#volumes?.run(until),
       (until) => this.#keepalived.run(until),
       (until) => this.#protection.run(until),
@@ -277,6 +283,7 @@ export class Worker {
     await this.#apiSocket?.remove();
     try {
       await this.#network?.removeAll();
+      await this.#fence.remove(signal);
     } catch (error) {
       // Leftovers are harmless, so a failure does not prevent leaving.
       this.#logger.warn({ error }, "some cluster networks could not be removed");
@@ -337,7 +344,7 @@ export class Worker {
     const { address, clock, dataDir, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
-    const { engine } = this.#guard;
+    const engine = this.#fence.guard(this.#guard.engine);
     return new Agent({
       engine: router ? withRouter(withKeepalived(engine, this.#keepalived), router, clock) : engine,
       onRoutes: (table) => {

@@ -8,23 +8,30 @@ import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import type { Assignment } from "./apply-assignments.js";
 
-/** Whether the task mounts one of the `held` volumes. The helpers of backups are never held. */
+/** Whether the task mounts one of the `held` volumes. */
 export function mountsHeldVolume(
-  { task, template }: Assignment,
+  assignment: Assignment,
   held: readonly string[],
-  { Hostname: hostname = "", Platform = {} }: NodeDescription = {},
+  host?: NodeDescription,
 ): boolean {
+  return held.length > 0 && mountedVolumes(assignment, host).some((name) => held.includes(name));
+}
+
+/** The names of the task's local volumes. The helpers of backups have none here, because they are never held or fenced. */
+export function mountedVolumes(
+  { task, template }: Assignment,
+  { Hostname: hostname = "", Platform = {} }: NodeDescription = {},
+): readonly string[] {
   const { id: taskId, nodeId, serviceId, slot } = task;
-  if (held.length === 0 || template === undefined || nodeId === undefined) return false;
-  if (isBackupHelper({ Labels: template.serviceLabels })) return false;
+  if (template === undefined || nodeId === undefined) return [];
+  const names = localVolumes(template.template);
+  if (names.length === 0 || isBackupHelper({ Labels: template.serviceLabels })) return [];
   const host = { nodeId, hostname };
   const values = placeholderValues({ taskId, serviceId, slot, template }, host, Platform);
   try {
-    return localVolumes(template.template).some((name) =>
-      held.includes(fillPlaceholders(name, values)),
-    );
+    return names.map((name) => fillPlaceholders(name, values));
   } catch (cause) {
-    if (cause instanceof InvalidArgumentError) return false; // the engine will refuse the task
+    if (cause instanceof InvalidArgumentError) return []; // the engine will refuse the task
     throw cause;
   }
 }

@@ -1,0 +1,52 @@
+/** Creates the fence for the tasks on this host's copies with a standby. */
+import { join } from "node:path";
+
+import { readFileIfExists, replaceFile } from "../../shared/durable-file.js";
+import type { Agent } from "../../worker/agent/agent.js";
+import type { Kernel } from "../../worker/network/kernel/kernel.js";
+import type { AssignedPool } from "../../worker/volumes/assigned-pool.js";
+import type { FenceState } from "../../worker/volumes/fence/core/fence-state.js";
+import { HostFence } from "../../worker/volumes/fence/host-fence.js";
+import { RenewerProcess } from "../../worker/volumes/fence/renewer/renewer-process.js";
+import { LEASE_RENEWER } from "../helper-programs.js";
+import type { HostEngine } from "./create-engine.js";
+import type { WorkerOptions } from "./worker-options.js";
+
+export function createFence(
+  { clock, dataDir, hostname, identity, logger: parent, programPath }: WorkerOptions,
+  parts: {
+    readonly host: HostEngine;
+    readonly kernel: Kernel;
+    readonly pool: AssignedPool;
+    readonly agent: () => Agent;
+  },
+): HostFence {
+  const { agent, host, kernel, pool } = parts;
+  const logger = parent.child({ part: "fence" });
+  const path = join(dataDir, "worker", "fence.json");
+  return new HostFence({
+    nodeId: identity.node.nodeId,
+    hostname,
+    pool,
+    tasks: () => agent().tasks,
+    managers: () => agent().managers,
+    volumes: () => host.volumes?.reported,
+    renewer: new RenewerProcess({
+      folder: join(dataDir, "fence"),
+      command: [process.execPath, LEASE_RENEWER, programPath],
+      kernel,
+      identity,
+      clock,
+      logger,
+    }),
+    storage: {
+      read: async () => {
+        const text = await readFileIfExists(path);
+        return text === undefined ? undefined : (JSON.parse(text) as FenceState);
+      },
+      write: (state) => replaceFile(path, JSON.stringify(state), "durable"),
+    },
+    clock,
+    logger,
+  });
+}
