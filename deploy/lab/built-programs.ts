@@ -16,6 +16,8 @@ export const SKEP = join(BUNDLE, "cli", "main.js");
 export const SKEP_AWS = join(BUNDLE, "aws", "main.js");
 /** See `worker/network/dns/dns-main.ts`. */
 export const DNS_SERVER = join(BUNDLE, "worker", "network", "dns", "dns-main.js");
+/** See `worker/volumes/fence/renewer/renewer-main.ts`. */
+export const LEASE_RENEWER = join(BUNDLE, "worker/volumes/fence/renewer/renewer-main.js");
 export const VISITOR = join(DIST, "test", "routes", "visitor-main.js");
 export const SHOP_CUSTOMERS = join(DIST, "deploy", "demo", "shop", "orders-main.js");
 export const ROUTE_CLIENTS = join(DIST, "test", "routes", "clients-main.js");

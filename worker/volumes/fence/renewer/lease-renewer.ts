@@ -6,6 +6,8 @@
  *   this process, and no late answer, keeps a gate open for longer than the duration after the grant.
  * - No ticket is added twice, because that would open a gate that still points at it.
  */
+import { setMaxListeners } from "node:events";
+
 import { Limiter } from "../../../../shared/async/limiter.js";
 import { pause } from "../../../../shared/async/signals.js";
 import { Wakeup } from "../../../../shared/async/wakeup.js";
@@ -93,6 +95,8 @@ export class LeaseRenewer {
   /** Runs until `signal` aborts. Rounds overlap, so that a silent grantor does not delay the next one. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
+    // Each open request has a listener, and Node.js warns of a leak above ten.
+    setMaxListeners(0, signal);
     while (!signal.aborted) {
       while (this.#ticketOfNow() <= this.#lastTicket && !isAborted(signal))
         await pause(clock, TICKET_UNIT_MS / 2, signal);
