@@ -143,7 +143,7 @@ test("after a recovery, an unassigned task stays cut off through a restart until
   await clock.advance(6_000);
   host.setPool(RECOVERED);
   host.tasks.clear();
-  host.volumes = { Volumes: [] };
+  host.volumes = { Volumes: {} };
   await restart();
   expect(await passesFor(10_000)).toEqual([false]);
   await host.engine.stop(id, { graceMs: 0 }, NEVER);

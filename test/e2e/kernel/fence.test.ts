@@ -47,7 +47,7 @@ function addNamespaces(spaces: Namespaces) {
   sh(host, "ip link add skep1 up type bridge; ip addr add 10.9.0.1/24 dev skep1");
   sh(host, "ip addr add fd09::1/64 dev skep1 nodad");
   const publish = `chain in { type nat hook prerouting priority -110; tcp dport 8080 dnat to ${TASK}:80; }`;
-  runInside(host, ["nft", "-f", "-"], `table ip published {\n${publish}\n}\n`);
+  runInside(host, ["nft", `table ip published {\n${publish}\n}`]);
   const add = (role: string, address: string): string => {
     const link = { bridge: "skep1", prefix: 24, gateway: "10.9.0.1", mac: macOf([address]) };
     return spaces.addContainer(role, host, { ...link, address });
@@ -231,6 +231,6 @@ describeWithLab("the fence", () => {
     expect(new Set(writers().map(([, , name]) => name))).toEqual(new Set(["skep-nft"]));
     const rules = changes.split("\n").filter((line) => line.startsWith("add rule"));
     expect(rules.length).toBeGreaterThan(0);
-    expect(rules.filter((rule) => !rule.includes("@tickets"))).toEqual([]);
+    expect(rules.filter((rule) => !rule.includes(" ticket "))).toEqual([]);
   });
 });

@@ -11,6 +11,11 @@ import { NFT_ALIAS } from "./nft-alias.js";
 
 /** Delay before a monitor that ended is started again. */
 const RESTART_MS = 1_000;
+/**
+ * `nft monitor` is replaced after this much output, because it keeps about 500 bytes for each change. The
+ * fence makes two changes in a second.
+ */
+const OUTPUT_MAX_CHARS = 4_000_000;
 
 interface Monitor {
   readonly command: readonly [string, ...string[]];
@@ -96,7 +101,12 @@ async function watch(
   { onLines, onGap }: Listener,
 ): Promise<void> {
   while (!signal.aborted) {
-    for await (const lines of kernel.streamLines(command, signal)) onLines(lines);
+    let chars = 0;
+    for await (const lines of kernel.streamLines(command, signal)) {
+      onLines(lines);
+      chars += lines.length;
+      if (command[0] === "nft" && chars > OUTPUT_MAX_CHARS) break;
+    }
     await clock.sleep(RESTART_MS, signal).then(onGap, () => undefined);
   }
 }

@@ -9,9 +9,6 @@ import type { Gate } from "./gates.js";
 export const FENCE_TABLE = "bridge skep_fence";
 export const REMOVE_FENCE = `add table ${FENCE_TABLE}\ndelete table ${FENCE_TABLE}\n`;
 
-/** nftables has no constant as the key of a lookup. This counter is always 0, plus its offset. */
-const CONSTANT = "numgen inc mod 1";
-
 /** The priority is before that of `br_netfilter`, so a dropped frame leaves no tracked connection. */
 const PRIORITY = -300;
 const CHAINS = [
@@ -23,7 +20,7 @@ const CHAINS = [
 export function fenceRules(gates: readonly Gate[], newTicket?: number): string {
   const lines = [
     `add table ${FENCE_TABLE}`,
-    `add set ${FENCE_TABLE} tickets { typeof ${CONSTANT}; flags timeout; }`,
+    `add set ${FENCE_TABLE} tickets { type mark; flags timeout; }`,
   ];
   for (const { address, hook } of CHAINS) {
     const chain = `${FENCE_TABLE} ${hook}`;
@@ -42,11 +39,16 @@ export function fenceRules(gates: readonly Gate[], newTicket?: number): string {
 
 /** @param listing the output of `nft list table` @returns the ticket at which the gate of each lease points */
 export function parseTickets(listing: string): Map<string, number> {
-  const rules = listing.matchAll(/ offset (\d+) != @tickets drop comment "([^"]+)"/g);
-  return new Map([...rules].map(([, ticket, leaseId = ""]) => [leaseId, Number(ticket)]));
+  const comments = listing.matchAll(/ comment "(\S+) ticket (\d+)"/g);
+  return new Map([...comments].map(([, leaseId = "", ticket]) => [leaseId, Number(ticket)]));
 }
 
+/** Releases of `nft` print the rule differently, so its comment has the ticket too. */
 function ruleOf({ leaseId, macs, ticket }: Gate): string {
-  const expired = ticket === undefined ? "" : `${CONSTANT} offset ${ticket} != @tickets `;
-  return `{ ${macs.join(", ")} } ${expired}drop comment "${leaseId.replaceAll(/[^\w-]/g, "_")}"`;
+  const addresses = `{ ${macs.join(", ")} }`;
+  const lease = leaseId.replaceAll(/[^\w-]/g, "_");
+  if (ticket === undefined) return `${addresses} drop comment "${lease}"`;
+  // The key of a lookup cannot be a constant. `numgen` would do too, but 0.9.8 swaps the bytes of its elements.
+  const key = `meta mark & 0 | ${ticket}`;
+  return `${addresses} ${key} != @tickets drop comment "${lease} ticket ${ticket}"`;
 }
