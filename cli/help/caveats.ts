@@ -72,7 +72,8 @@ export const CAVEATS: Readonly<Record<string, string>> = {
     "It does not stop the volume's tasks, so the file of a running database can be inconsistent.",
   "volume restore":
     "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository (see `skep backup restore VOLUME`).",
-  "volume rm": "It takes no backup first, and does not remove the volume's existing backups.",
+  "volume rm":
+    "It takes no backup first, and does not remove the volume's existing backups. The removal of the current copy also removes its standby.",
   ...Object.fromEntries(CLI_FEATURES.flatMap(({ caveats = {} }) => Object.entries(caveats))),
 };
 

@@ -84,6 +84,15 @@ describe("a standby that is down", () => {
     expect(site.volume().standby).toEqual(before);
   });
 
+  test("is replaced although the first question to its primary gets no answer", async () => {
+    const site = await RecordsWorld.startWithStandby();
+    site.world.ports.hang("moments on n1");
+    await site.setState("n2", "down");
+    expect(site.standby()).toBe("n2");
+    await site.world.pass(11);
+    expect(site.standby()).toBe("n3");
+  });
+
   test("is not dropped on an answer that the primary gave earlier", async () => {
     const site = await RecordsWorld.startWithStandby();
     await site.setState("n2", "down");

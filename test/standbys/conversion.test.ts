@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 
 import { standbyOutlook } from "../../manager/features/volumes/operations/core/standbys/standby-outlook.js";
 import { setOf } from "../../manager/scheduling/volumes/core/lookup/standby-sets.js";
+import { VOLUMES } from "../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import { asking, RecordsWorld } from "./records-world.js";
 
@@ -104,6 +105,32 @@ test("the policy reaches the whole group and no further, and leaves it again", a
   expect(standbys()).toEqual(["n2", "n2", "off", "off", "off"]);
   await site.label("db", {});
   expect(standbys()).toEqual(["off", "off", "off", "off", "off"]);
+});
+
+test.each<[string, (site: RecordsWorld) => Promise<void>]>([
+  [
+    "with options of its driver",
+    async (site) => {
+      site.world.ports.find("n1", "a")!.options = { device: "/dev/sdb" };
+      await site.label("db", asking("a"));
+    },
+  ],
+  [
+    "that is replicated",
+    (site) => site.label("db", { ...asking("a"), [VOLUMES.labels.replicated]: "true" }),
+  ],
+  [
+    "of a global service",
+    async ({ world }) => {
+      const { frame, id: serviceId, revision } = world.view.serviceByName("db")!;
+      const global = { ...frame, Labels: asking("a"), Mode: { Global: {} } };
+      await world.apply({ kind: "update-service", serviceId, revision, frame: global });
+    },
+  ],
+])("a volume %s gets no policy", async (_name, ask) => {
+  const site = await RecordsWorld.start("a");
+  await ask(site);
+  expect([site.standby(), site.volume().backups.history]).toEqual(["off", []]);
 });
 
 test("the volumes of a stack on one node are a set with one standby", async () => {

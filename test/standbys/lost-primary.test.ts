@@ -150,6 +150,18 @@ describe("snapshots", () => {
     expect(findVolume(site.world.view, "a")).toBeUndefined();
   });
 
+  test("outlast the engine's removal of the last copy, until `volume rm`", async () => {
+    const site = await RecordsWorld.startWithStandby();
+    await site.setState("n2", "down");
+    await site.removeService("db");
+    site.world.ports.disks = [];
+    await site.setState("n2", "ready");
+    await site.world.pass(2 * HOUR);
+    expect(site.drops).not.toContain("n2");
+    expect(await site.world.skep("volume rm --yes a")).toMatchObject({ status: 0 });
+    expect(site.drops).toContain("n2");
+  });
+
   test("stay in a restored state, whose standby gets no rounds if it is ahead", async () => {
     const site = await RecordsWorld.startWithStandby();
     await restoreState(site, "n4");

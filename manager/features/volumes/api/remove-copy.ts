@@ -7,7 +7,7 @@ import type { Volume } from "../../../../shared/records/volume.js";
 import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { idempotent } from "../../../api/request-input.js";
-import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { findVolume, volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { nodesWithSnapshots } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -31,6 +31,10 @@ export async function removeCopy(
   choice: CopyChoice,
   signal: AbortSignal,
 ): Promise<void> {
+  if (await readCommitted(context, (view) => hasOnlySnapshots(view, choice))) {
+    await writerFor(request, context).update((tx) => forgetSnapshots(tx, choice));
+    return;
+  }
   const copy = await readCommitted(context, (view) => copyToRemove(view, choice));
   if (isOnNoNode(copy)) {
     await writerFor(request, context).update(
@@ -73,6 +77,26 @@ function expectRemoval(tx: Transaction, key: string): void {
   const volume = findVolume(tx.view, key);
   if (volume !== undefined)
     putVolume(tx, { ...volume, copies: volume.copies.map(({ doubt: _settled, ...copy }) => copy) });
+}
+
+/** The engine's own commands can remove the last copy while a former standby is away. */
+function hasOnlySnapshots(view: StoreView, { copy, node, volume: key }: CopyChoice): boolean {
+  const named = volumesNamed(view, key);
+  const isUnique = named.every((volume) => volume.key === key);
+  const isEmpty = findVolume(view, key)?.copies.length === 0;
+  return (
+    (copy ?? node) === undefined && isUnique && isEmpty && nodesWithSnapshots(view, key).length > 0
+  );
+}
+
+function forgetSnapshots(tx: Transaction, choice: CopyChoice): void {
+  const volume = findVolume(tx.view, choice.volume);
+  if (volume === undefined || !hasOnlySnapshots(tx.view, choice))
+    throw new FailedPreconditionError(
+      `volume ${choice.volume} has just changed, so nothing was removed`,
+    );
+  checkIdle(tx.view, volume.key);
+  putVolume(tx, afterRemoval(tx.view, volume, undefined));
 }
 
 function hasSnapshots(view: StoreView, { key, standby }: Volume): boolean {

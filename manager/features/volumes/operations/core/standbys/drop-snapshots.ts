@@ -24,6 +24,7 @@ import {
   type VolumePlanningInput,
 } from "../step.js";
 import { mostUrgent } from "../steps/clean-up.js";
+import { askPrimary } from "./ask-primary.js";
 
 /** A host that is needed again within this time gets only the difference. */
 const KEPT_MS = 24 * HOUR_MS;
@@ -38,7 +39,7 @@ export function planSnapshots(input: VolumePlanningInput, key: string): Step | u
 }
 
 /** The record after a user has removed its current copy. Its snapshots follow, also on nodes that are away. */
-export function afterRemoval(view: StoreView, volume: Volume, copyId: string): Volume {
+export function afterRemoval(view: StoreView, volume: Volume, copyId: string | undefined): Volume {
   const { standby, ...rest } = volume;
   const { nextNodeId, node, ...policy } = standby ?? { maxAgeMs: 0, stack: "" };
   const primaryId = standby && volume.copies.find(({ id }) => id === copyId)?.nodeId;
@@ -91,7 +92,7 @@ function ofFormerHolders(input: VolumePlanningInput, volume: Volume): Step | und
     const sinceMs = recorded.find(({ nodeId }) => nodeId === node.id)?.sinceMs ?? atMs;
     const wakeInMs = sinceMs + keptMs(view, volume, node) - atMs;
     if (wakeInMs > 0) steps.push({ kind: "wait", name: "kept", wakeInMs });
-    else steps.push(askPrimary(input, home, node) ?? drop(input, volume, node));
+    else steps.push(dropOnceAnswered(input, volume, node, home));
   }
   return mostUrgent(input, steps);
 }
@@ -116,12 +117,15 @@ function nodesInUse(view: StoreView, volume: Volume): readonly NodeId[] {
   return [...receiversOf(view, volume), ...(primaryId === undefined ? [] : [primaryId])];
 }
 
-/** The state calls a silent primary ready for some seconds. Undefined once it has answered. */
-function askPrimary(input: VolumePlanningInput, primary: Node, holder: Node): Step | undefined {
-  const name = "ask the primary";
-  const isDropping = input.present?.name === `drop ${holder.id}`;
-  if (isDropping || hasJustSucceeded(input, name)) return undefined;
-  return retryUntilDone(input, name, { kind: "moments", nodeId: primary.id });
+function dropOnceAnswered(
+  input: VolumePlanningInput,
+  volume: Volume,
+  node: Node,
+  primary: Node,
+): Step {
+  const step = drop(input, volume, node);
+  const isUnderWay = step.kind === "effect" && input.present?.name === step.name;
+  return step.kind === "wait" || isUnderWay ? step : (askPrimary(input, primary) ?? step);
 }
 
 function drop(input: VolumePlanningInput, { key }: Volume, { id }: Node): Step {

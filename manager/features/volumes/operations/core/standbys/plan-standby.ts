@@ -27,14 +27,8 @@ import {
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf } from "../copies.js";
-import {
-  change,
-  type Effect,
-  orderEffect,
-  retryUntilDone,
-  type Step,
-  type VolumePlanningInput,
-} from "../step.js";
+import { change, orderEffect, type Step, type VolumePlanningInput } from "../step.js";
+import { askPrimary, untilAnswered } from "./ask-primary.js";
 import {
   candidates,
   chooseStandby,
@@ -47,8 +41,6 @@ import {
 const MAINTENANCE_MS = 5 * MINUTE_MS;
 /** An update that starts its tasks first takes room for about so long. */
 const UNFIT_MS = MINUTE_MS;
-/** An answer of the primary counts for this long, which suffices to propose the change. */
-const ANSWER_MS = SECOND_MS;
 /** The start or end of any task can change where the services fit, but the search is too costly to repeat after each. */
 const RECHECK_MS = 15 * SECOND_MS;
 const IDLE: Step = { kind: "wait", name: "idle", wakeInMs: RECHECK_MS };
@@ -113,8 +105,7 @@ function dropUnusable(input: SetInput, whole: readonly StandbyVolume[]): Step | 
     else if (isGone(nextNodeId)) volumes.push(withNext(volume, undefined));
   }
   if (volumes.length === 0) return undefined;
-  const question: Effect = { kind: "moments", nodeId: primary.id };
-  return untilAnswered(input, "ask the primary", question) ?? change({ volumes });
+  return askPrimary(input, primary) ?? change({ volumes });
 }
 
 /** Where sets have merged, this is the best of their standbys. */
@@ -222,14 +213,6 @@ function followRejoinedHost(view: StoreView, set: readonly StandbyVolume[]): Ste
     volumes.push({ ...volume, standby });
   }
   return volumes.length > 0 ? change({ volumes }) : undefined;
-}
-
-/** Undefined just after the effect has succeeded. */
-function untilAnswered(input: SetInput, name: string, effect: Effect): Step | undefined {
-  const result = input.results.get(name);
-  if (result === undefined || result.error !== undefined)
-    return retryUntilDone(input, name, effect);
-  return input.nowMs - result.endedMs < ANSWER_MS ? undefined : { kind: "effect", name, effect };
 }
 
 function waitAndRecheck(input: SetInput, name: string, limitMs: number): Step | undefined {
