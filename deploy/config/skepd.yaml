@@ -7,7 +7,7 @@
 # Unix socket of the API.
 #socket: /run/skep/skep.sock
 
-# Address on which a manager listens for other hosts.
+# Address on which this host listens for other hosts.
 #listen-addr: 0.0.0.0:2377
 
 # Address or interface advertised to other hosts; needed on managers with several network cards.

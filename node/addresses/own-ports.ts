@@ -9,7 +9,7 @@ export interface ServedAddresses {
   readonly remoteApi?: { readonly address: HostPort };
 }
 
-/** A worker counts the port of a manager, too, because it may be promoted. @returns such as `2377/tcp` */
+/** @returns such as `2377/tcp` */
 export function ownPorts(
   { advertise, listen }: NodeAddresses,
   { metricsAddress, remoteApi }: ServedAddresses,

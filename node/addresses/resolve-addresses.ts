@@ -17,7 +17,7 @@ import {
 
 /** Address flags of skepd's command line. */
 export interface AddressFlags {
-  /** Listen address as a manager. */
+  /** The address on which the node answers other nodes. */
   readonly listen: HostPort;
   /** The address as the user wrote it. If it is undefined, it is detected. */
   readonly advertise: string | undefined;

@@ -84,7 +84,7 @@ export function flagParser(): Command {
     .option("--socket <path>", "unix socket of the API", "/run/skep/skep.sock")
     .option(
       "--listen-addr <ip:port>",
-      "address on which a manager listens for other hosts",
+      "address on which this host listens for other hosts",
       readListenAddress,
       readListenAddress(DEFAULT_LISTEN_ADDRESS),
     )

@@ -163,7 +163,7 @@ export class RoundsHost {
       dial: ({ receiverId }) => this.#world.link(nodeId, receiverId, () => this.running === rounds),
       fence: {
         isInForce: (leaseId) => !this.unfenced.has(leaseId),
-        close: () => Promise.resolve(this.onFenceClosed()),
+        close: () => Promise.resolve().then(this.onFenceClosed),
       },
       grantor: this.grantor,
       boot: { bootId: `boot at ${this.#bootedMs}`, uptimeMs: clock.nowMs() - this.#bootedMs },

@@ -21,7 +21,7 @@ import type { Fence } from "../fence/fence.js";
 import type { Snapshots } from "../pool/snapshots.js";
 import { ageMs, type HostTime, inPresentBoot } from "./core/age.js";
 import { type StoredMoment, withoutExpired, withoutKey } from "./core/ledger.js";
-import { replicationReports, type ReplicationReports } from "./core/reports.js";
+import { type ReplicationReports, replicationReports } from "./core/reports.js";
 import { type LedgerFiles, LedgerStore } from "./ledger-store.js";
 import { Receiver } from "./receiver.js";
 import { Senders, type SendersOptions } from "./senders.js";
