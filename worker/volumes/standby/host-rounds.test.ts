@@ -235,6 +235,23 @@ test("only an unusable parent causes a transfer of all content", async () => {
   expect(b.received["db"]).toBe(`1${LARGE}2`);
 });
 
+test("a primary whose first rounds after a power cut fail keeps the snapshot that the standby has", async () => {
+  const { a, b, clock } = await twoHosts();
+  a.write("db", LARGE);
+  await clock.advance(2_000);
+  a.cutPower();
+  b.pool.onStep = (step) => {
+    if (step === "receive db") throw new FailedPreconditionError("the pool is full");
+  };
+  a.write("db", "2");
+  await a.start();
+  await clock.advance(5_000);
+  b.pool.onStep = () => undefined;
+  await clock.advance(2_000);
+  expect(b.received["db"]).toBe(`1${LARGE}2`);
+  expect(a.rounds.figures.sentBytes).toBeLessThan(1_000);
+});
+
 test("a standby whose pool has lost its snapshots gets them again", async () => {
   const { b, clock } = await twoHosts();
   b.pool.snapshots = [];
