@@ -46,7 +46,7 @@ function addNamespaces(spaces: Namespaces) {
   sh(outside, "ip addr add 192.0.2.9/24 dev br0; ip route add 10.9.0.0/24 via 192.0.2.1");
   sh(host, "ip link add skep1 up type bridge; ip addr add 10.9.0.1/24 dev skep1");
   sh(host, "ip addr add fd09::1/64 dev skep1 nodad");
-  const publish = `chain in { type nat hook prerouting priority -110; tcp dport 8080 dnat to ${TASK}:80; }`;
+  const publish = `chain ports { type nat hook prerouting priority -110; tcp dport 8080 dnat to ${TASK}:80; }`;
   runInside(host, ["nft", `table ip published {\n${publish}\n}`]);
   const add = (role: string, address: string): string => {
     const link = { bridge: "skep1", prefix: 24, gateway: "10.9.0.1", mac: macOf([address]) };

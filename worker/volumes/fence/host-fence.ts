@@ -206,7 +206,10 @@ export class HostFence implements Fence {
       const input = this.#input(pool.current);
       const planned = planFence(before, input);
       await this.#store(planned);
-      if (isEmpty(planned)) return await renewer.remove(signal);
+      if (isEmpty(planned)) {
+        await renewer.remove(signal);
+        return;
+      }
       const plan = this.#isClosed ? closedPlan(planned) : renewalPlan(planned, managers());
       const granted = await renewer.apply(plan, signal);
       if (granted.some((leaseId) => !this.#granted.has(leaseId))) this.#requestPass();

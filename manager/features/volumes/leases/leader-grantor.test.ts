@@ -28,7 +28,9 @@ async function setUp() {
     store,
     clock,
     leads: () => manager.leads,
-    catchUp: async () => void (await manager.duringRead()),
+    catchUp: async () => {
+      await manager.duringRead();
+    },
   });
   const revoke = () =>
     store.update((tx) => {
