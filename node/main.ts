@@ -58,6 +58,7 @@ async function run(flags: Flags): Promise<void> {
         ...(flags.reservedMemory !== undefined && { reserveBytes: flags.reservedMemory * MIB }),
       },
       diskLimits: { cleanAbove: flags.cleanDiskAbove, fullAbove: flags.diskFullAbove },
+      poolDevice: flags.poolDevice,
       logLimits: { bytes: flags.taskLogLimit * GIB, files: flags.taskLogFiles },
       imageLimitBytes: flags.imageStoreLimit * GIB,
       programPath: process.env["PATH"] ?? "",

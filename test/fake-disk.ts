@@ -2,6 +2,7 @@
 import { GIB } from "../shared/core/bytes.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { DEFAULT_DISK_LIMITS } from "../worker/disk/core/disk-space.js";
+import type { Disks } from "../worker/disk/disks.js";
 import { DiskGuard } from "../worker/volumes/disk-guard/disk-guard.js";
 
 export class FakeDisk {
@@ -9,9 +10,10 @@ export class FakeDisk {
   freeBytes = 2 * GIB;
   freeInodes = 1_000;
   readonly guard: DiskGuard;
+  readonly measure: Disks["measure"];
 
   constructor(clock: Clock, hostname = "host1") {
-    const measure = (Path: string) =>
+    this.measure = (Path) =>
       Promise.resolve({
         Path,
         TotalBytes: this.totalBytes,
@@ -21,7 +23,7 @@ export class FakeDisk {
       });
     this.guard = new DiskGuard({
       engineFolders: () => ["/docker"],
-      disks: { measure },
+      disks: this,
       limits: DEFAULT_DISK_LIMITS,
       hostname,
       clock,

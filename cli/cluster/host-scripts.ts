@@ -190,14 +190,13 @@ const INSTALLED = [
   ...Object.values(DROP_INS).map((path) => `usr/lib/systemd/system/${path}`),
   "usr/share/doc/skep",
   "etc/skep",
-  "var/lib/skep",
   "run/skep",
   "usr/lib/skep",
   "usr/lib/systemd/system/run-skep_tasks.mount",
   "run/skep_tasks",
 ];
 
-/** The host has left its cluster before. Docker stays, with its images and volumes. */
+/** The host has left its cluster before. Docker stays, with its images and volumes, and so does a pool with data. */
 export const UNINSTALL = uninterrupted(`case $(status_of skep) in
   "" | not-installed*)
     systemctl disable --now skepd.socket skepd.service || :
@@ -205,6 +204,9 @@ export const UNINSTALL = uninterrupted(`case $(status_of skep) in
     groupdel skep || :
     cd /
     rm -rf ${INSTALLED.join(" ")}
+    if [ -e var/lib/skep/pool/pool.btrfs ]; then
+      find var/lib/skep -mindepth 1 -maxdepth 1 ! -name pool -exec rm -rf {} +
+    else rm -rf var/lib/skep run/skep_pools; fi
     systemctl daemon-reload ;;
   *) apt_get purge skep ;;
 esac`);

@@ -49,6 +49,9 @@
 # Number of ended tasks whose logs are kept.
 #task-log-files: 5000
 
+# Blank disk for the volumes with a standby, which skepd formats; default: a file in the data directory.
+#pool-device: /dev/disk/by-id/virtio-pool
+
 # User-defined resources of this host, such as [gpu=UUID1, ssd=4].
 #generic-resource: []
 

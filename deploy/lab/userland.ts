@@ -36,6 +36,7 @@ const PACKAGES = [
   "conntrack",
   "kmod",
   "rsync",
+  "btrfs-progs",
   "util-linux",
   "mount",
   "procps",

@@ -21,7 +21,7 @@ const POLICY =
  */
 
 /**
- * The packages that Docker, cluster networks and copies of volumes require.
+ * The packages that Docker, cluster networks, copies of volumes and pools require.
  * @type {readonly Package[]}
  */
 export const ENGINE_PACKAGES = [
@@ -31,6 +31,7 @@ export const ENGINE_PACKAGES = [
   { name: "iproute2", files: ["/usr/sbin/ip", "/sbin/ip", "/usr/bin/ip"] },
   { name: "conntrack", files: ["/usr/sbin/conntrack"] },
   { name: "rsync", files: ["/usr/bin/rsync"] },
+  { name: "btrfs-progs", files: ["/usr/bin/btrfs", "/bin/btrfs"] },
 ];
 
 /**

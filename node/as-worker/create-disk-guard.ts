@@ -37,9 +37,12 @@ export function createDiskGuard(
     logger: options.logger.child({ part: "disk" }),
   });
   const client = new EngineClient(() => engineSocket, clock);
-  const volumes = new VolumeEngine(client, options.identity.node.nodeId, host.confiner);
+  const volumes = new VolumeEngine(client, options.identity.node.nodeId, {
+    confiner: host.confiner,
+  });
   const requests = new RoomRequests({
     guard,
+    pool: host.pool,
     tasks,
     sizeOf: (name, signal) => volumeSize(volumes, name, signal),
   });

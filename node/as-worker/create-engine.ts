@@ -9,6 +9,8 @@ import { ApiSocket } from "../../worker/api-socket/api-socket.js";
 import type { ContainerRequests } from "../../worker/container-api/container-api.js";
 import { DockerRequests } from "../../worker/container-api/docker-requests.js";
 import { ProcessRequests } from "../../worker/container-api/process-requests.js";
+import { DEFAULT_DISK_LIMITS, type DiskLimits } from "../../worker/disk/core/disk-space.js";
+import { hostDisks } from "../../worker/disk/disks.js";
 import { PulledImages } from "../../worker/disk/pulled-images.js";
 import { AnonymousVolumes } from "../../worker/engine/docker/anonymous-volumes.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
@@ -21,6 +23,8 @@ import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
 import type { ClusterImages } from "../../worker/images/cluster-images.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { NetworkPlane } from "../../worker/network/network-plane.js";
+import { HostPool } from "../../worker/volumes/pool/host-pool.js";
+import { VolumeEngine } from "../../worker/volumes/volume-engine.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import { API_SOCKET_PROGRAM } from "../helper-programs.js";
 
@@ -40,6 +44,8 @@ export interface HostEngine {
   readonly apiSocket?: ApiSocket;
   /** Absent if tasks run as processes, because those have no volumes. */
   readonly volumes?: VolumeList;
+  /** Absent if tasks run as processes. */
+  readonly pool?: HostPool;
 }
 
 interface EngineHost {
@@ -53,6 +59,8 @@ interface EngineHost {
   readonly plane?: NetworkPlane;
   readonly confiner?: Confiner;
   readonly clusterImages?: ClusterImages;
+  readonly diskLimits: DiskLimits | undefined;
+  readonly poolDevice: string | undefined;
   readonly onVolumesChanged: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -89,6 +97,7 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
     onChange: host.onVolumesChanged,
     logger,
   });
+  const pool = createPool(host, volumeClient, volumes);
   const engine = new DockerEngine({
     identity,
     socketPath: engineSocket,
@@ -99,6 +108,7 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
     pulledImages,
     clusterImages: host.clusterImages,
     volumes,
+    provider: pool.tasks,
     clock,
     logger,
     ...(plane && { plane }),
@@ -110,7 +120,24 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
   const always = { containerRequests, engine, apiSocket, dataFolders, pulledImages, volumes };
   return {
     ...always,
+    pool,
     confiner: host.confiner,
     ...(engine.attached && { attachedContainers: engine.attached }),
   };
+}
+
+function createPool(host: EngineHost, client: EngineClient, list: VolumeList): HostPool {
+  const { clock, confiner, dataDir, identity } = host;
+  return new HostPool({
+    engine: new VolumeEngine(client, identity.nodeId, { confiner }),
+    list,
+    dataDir,
+    device: host.poolDevice,
+    disks: hostDisks,
+    limits: host.diskLimits ?? DEFAULT_DISK_LIMITS,
+    hostname: identity.hostname,
+    onChange: host.onVolumesChanged,
+    clock,
+    logger: host.logger.child({ part: "pool" }),
+  });
 }

@@ -28,11 +28,11 @@ interface Options {
 
 export function createVolumeServer(
   { clock, dataDir, engineSocket, guard, hostname, identity, logger, logs, random }: Options,
-  { confiner, volumes: list }: HostEngine,
+  { confiner, pool, volumes: list }: HostEngine,
   holds: VolumeHolds,
   isShutDown: Agent["isShutDown"],
 ): VolumeServer | undefined {
-  if (list === undefined) return undefined;
+  if (list === undefined || pool === undefined) return undefined;
   const { clusterId, nodeId } = identity.node;
   const client = new EngineClient(() => engineSocket, clock);
   const shared = { holds, clock, logger, random: random.fork("volumes") };
@@ -44,7 +44,7 @@ export function createVolumeServer(
   const trust = { kind: "member", identity } as const;
   return new VolumeServer({
     ...shared,
-    ...hostVolumes({ ...shared, ...host, confiner, guard, keepLog }),
+    ...hostVolumes({ ...shared, ...host, confiner, guard, keepLog, pool }),
     trust,
   });
 }

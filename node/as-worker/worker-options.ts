@@ -29,6 +29,8 @@ export interface WorkerOptions {
   readonly engineSocket: string;
   /** The limits from `--clean-disk-above` and `--disk-full-above`. */
   readonly diskLimits?: DiskLimits;
+  /** The disk from `--pool-device`. */
+  readonly poolDevice?: string | undefined;
   /** The limits from `--task-log-limit` and `--task-log-files`. */
   readonly logLimits?: ArchiveLimits;
   /** Socket of the public API. */

@@ -17,13 +17,11 @@ import type { AttachmentReconciler } from "../../worker/agent/attachment-reconci
 import { directoryFile } from "../../worker/agent/directory-file.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
-import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
 import { loadRoutes } from "../../worker/autoscaling/load-routes.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
 import { Isolator } from "../../worker/drill/isolator.js";
-import type { UsageSource } from "../../worker/engine/engine.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
 import { ImageRequests } from "../../worker/images/image-requests.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
@@ -55,6 +53,7 @@ import type { WorkerOptions } from "./worker-options.js";
 
 /** Managers wait no longer for what the tasks use. */
 const USAGE_TIMEOUT_MS = 3_000;
+const WITHOUT_POOL = { Unavailable: "the host runs its tasks as processes: install Docker" };
 
 export type LeaveManner = "requested" | "forced" | "removed";
 
@@ -70,7 +69,6 @@ export class Worker {
   readonly #logger: Logger;
   /** Absent where this host does not support cluster networks. */
   readonly #network: HostNetwork | undefined;
-  readonly #apiSocket: ApiSocket | undefined;
   readonly #disk: DiskParts;
   readonly #guard: GuardParts;
   /** Absent where no published port is redirected. */
@@ -87,7 +85,7 @@ export class Worker {
   readonly #tunnels: TunnelConnector;
   /** Absent if tasks run as processes, because those have no volumes. */
   readonly #volumes: VolumeServer | undefined;
-  readonly #usageSource: UsageSource;
+  readonly #host: HostEngine;
   readonly #usage = new ServiceUsage();
   #onFirstSession: () => void = () => undefined;
   #localAddress = "";
@@ -123,14 +121,14 @@ export class Worker {
       dataDir,
       network: capability,
       privilegedTasks: options.privilegedTasks,
+      diskLimits: options.diskLimits,
+      poolDevice: options.poolDevice,
       ...(network && { plane: network }),
       onVolumesChanged: () => this.#agent.hostChanged(),
       clock,
       logger,
       ...(options.measurements && { measurements: options.measurements }),
     });
-    const { apiSocket, attachedContainers, engine } = host;
-    this.#apiSocket = apiSocket;
     this.#logs = createLogs(options, host, () => this.engineHealth);
     this.#disk = createDiskMonitor({
       ...options,
@@ -141,10 +139,10 @@ export class Worker {
     this.#guard = createDiskGuard(options, host, () => this.#agent);
     const pool = this.#assignedPool;
     this.#fence = createFence(options, { host, kernel, pool, agent: () => this.#agent });
-    this.#usageSource = engine;
+    this.#host = host;
     this.attachments = createAttachments({
       nodeId,
-      attachedContainers,
+      attachedContainers: host.attachedContainers,
       network,
       callManagers: (ask) => client.call(ask),
       clock,
@@ -208,7 +206,7 @@ export class Worker {
     const [usages, dns] = await Promise.all([
       // An engine that hangs must not delay the metrics that say so.
       engineAnswers
-        ? this.#usageSource.readUsage(signal).catch((error: unknown) => {
+        ? this.#host.engine.readUsage(signal).catch((error: unknown) => {
             this.#logger.debug({ error }, "cannot read the usage of tasks");
             return undefined;
           })
@@ -221,6 +219,7 @@ export class Worker {
       isConnected: this.session.kind === "connected",
       engineAnswers,
       routes: await this.#router?.traffic.readTotals(),
+      pool: this.#host.pool?.usage,
       ...(services && { services }),
       ...(dns !== undefined && { dns }),
     };
@@ -231,7 +230,7 @@ export class Worker {
    * @throws NodeRemovedError the cluster has removed this node.
    */
   async run(signal: AbortSignal): Promise<void> {
-    await this.#apiSocket?.resume();
+    await this.#host.apiSocket?.resume();
     const unsubscribe = this.#identity.onRenewed(() => this.#agent.hostChanged());
     onAbort(signal, unsubscribe);
     await runConcurrently(signal, [
@@ -244,6 +243,7 @@ export class Worker {
       (until) => this.#isolator.run(until),
       (until) => this.#fence.run(until),
       async (until) => await this.#volumes?.run(until),
+      async (until) => await this.#host.pool?.run(until),
       (until) => this.#keepalived.run(until),
       (until) => this.#protection.run(until),
       (until) => this.#disk.run(until),
@@ -280,7 +280,7 @@ export class Worker {
       if (manner !== "forced") throw error;
       this.#logger.warn({ error }, "forced leave: this host's tasks were not stopped");
     }
-    await this.#apiSocket?.remove();
+    await this.#host.apiSocket?.remove();
     try {
       await this.#network?.removeAll();
       await this.#fence.remove(signal);
@@ -340,7 +340,7 @@ export class Worker {
     });
   }
 
-  #createAgent(options: WorkerOptions, { volumes }: HostEngine, holds: VolumeHolds): Agent {
+  #createAgent(options: WorkerOptions, { pool, volumes }: HostEngine, holds: VolumeHolds): Agent {
     const { address, clock, dataDir, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
@@ -360,6 +360,7 @@ export class Worker {
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),
       }),
+      describePool: () => pool?.description ?? WITHOUT_POOL,
       protection: this.#protection,
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),

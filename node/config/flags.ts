@@ -50,6 +50,7 @@ export interface Flags {
   readonly taskCgroup: string;
   readonly cleanDiskAbove: number;
   readonly diskFullAbove: number;
+  readonly poolDevice?: string;
   readonly imageStoreLimit: number;
   readonly taskLogLimit: number;
   readonly taskLogFiles: number;
@@ -152,6 +153,11 @@ function withTaskFlags(program: Command): Command {
       "number of ended tasks whose logs are kept",
       readCount,
       DEFAULT_ARCHIVE_LIMITS.files,
+    )
+    .option(
+      "--pool-device <path>",
+      "blank disk for the volumes with a standby, which skepd formats; default: a file in the data directory",
+      readDevice,
     )
     .option(
       "--generic-resource <kind=name|kind=number>",
@@ -265,6 +271,13 @@ function readCgroup(text: string): string {
   if (/^(auto|off|(\/\w[\w.-]*)+)$/.test(text)) return text;
   throw new InvalidOptionError(
     "It must be auto, off, or the path of a cgroup, such as /skep.slice.",
+  );
+}
+
+function readDevice(text: string): string {
+  if (/^\/dev\/\S+$/.test(text)) return text;
+  throw new InvalidOptionError(
+    "It must be the path of a disk, such as /dev/disk/by-id/virtio-pool.",
   );
 }
 

@@ -16,6 +16,8 @@ const PROGRAMS = [
   { name: "acl", files: ["/usr/bin/setfacl"] },
   { name: "attr", files: ["/usr/bin/setfattr"] },
   { name: "rsync", files: ["/usr/bin/rsync"] },
+  { name: "btrfs-progs", files: ["/usr/bin/btrfs", "/bin/btrfs"] },
+  { name: "sqlite3", files: ["/usr/bin/sqlite3"] },
 ];
 
 /** The value of `inject("engine")` in a test. */

@@ -17,6 +17,7 @@ import type {
   ReleaseDescription,
   ReportedVolumes,
 } from "../../shared/docker-api/node-spec.js";
+import type { PoolDescription } from "../../shared/docker-api/pool.js";
 import type { GenericResource } from "../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -64,6 +65,7 @@ export interface AgentOptions extends ManagerSessionsOptions {
   /** Describes the disks that are short of space; undefined if none is. */
   readonly disk?: () => DiskDescription | undefined;
   /** Since when the host needs a reboot; undefined if it needs none. */
+  readonly describePool?: () => PoolDescription;
   readonly rebootDueSince?: () => string | undefined;
   /** The host's local volumes, with their slots; undefined if not known. */
   readonly volumes?: () => ReportedVolumes | undefined;
@@ -337,6 +339,7 @@ export class Agent {
       ...this.#options,
       disk: disk?.(),
       rebootDueSince: this.#options.rebootDueSince?.(),
+      pool: this.#options.describePool?.(),
       ports: ports?.(),
       volumes: volumes?.(),
       directoryUses: this.#directoryUses,

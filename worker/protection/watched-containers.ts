@@ -5,6 +5,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { ContainerInspect } from "../engine/docker/container-state.js";
+import { isFreezerGroup } from "../volumes/pool/core/freezer-group.js";
 import type { AssignedTasks } from "./core/assigned-tasks.js";
 import { RecentKills } from "./core/recent-kills.js";
 import type { KernelFiles } from "./kernel-files.js";
@@ -70,7 +71,10 @@ export class WatchedContainers {
     const assigned = this.#assigned();
     for (const known of [this.#starting, this.#tasks])
       for (const taskId of known.keys()) if (!assigned.has(taskId)) known.delete(taskId);
-    const cgroups = new Set(group === undefined ? [] : this.#kernel.children(group));
+    const children = group === undefined ? [] : this.#kernel.children(group);
+    const cgroups = new Set(
+      children.flatMap((child) => (isFreezerGroup(child) ? this.#kernel.children(child) : [child])),
+    );
     for (const { cgroup } of this.#tasks.values()) cgroups.delete(cgroup);
     for (const cgroup of this.#others.keys()) if (!cgroups.has(cgroup)) this.#others.delete(cgroup);
     for (const cgroup of cgroups) {

@@ -23,6 +23,8 @@ export interface CopyRun {
   readonly from: string | Duplex;
   readonly to: string | Duplex;
   readonly pass: Pass;
+  /** Watches the room of a target that is not on the engine's disks. */
+  readonly guard?: CopierOptions["guard"] | undefined;
   readonly onProgress?: (progress: CopyProgress) => void;
 }
 
@@ -44,7 +46,8 @@ export class Copier {
   /** @throws FailedPreconditionError with the cause; UnavailableError it was interrupted */
   run(run: CopyRun, signal: AbortSignal): Promise<void> {
     if (typeof run.to !== "string") return this.#copy(run, signal);
-    return this.#options.guard.whileRoom("the copy", (until) => this.#copy(run, until), signal);
+    const guard = run.guard ?? this.#options.guard;
+    return guard.whileRoom("the copy", (until) => this.#copy(run, until), signal);
   }
 
   removeLeftovers(): Promise<void> {

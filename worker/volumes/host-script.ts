@@ -12,7 +12,7 @@ import { logFrames } from "../../shared/docker-api/stream-frame.js";
 import type { ScriptResult } from "./core/rsync.js";
 import type { VolumeEngine } from "./volume-engine.js";
 
-const PROGRAMS = ["/usr", "/bin", "/lib", "/lib64"];
+const PROGRAMS = ["/usr", "/bin", "/sbin", "/lib", "/lib64"];
 /** The first errors name the cause. */
 const ERRORS_LENGTH_MAX = 65_536;
 
@@ -36,7 +36,8 @@ export async function runScript(
   script: HostScript,
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const helper = await engine.createHelper(configOf(script), signal);
+  const command = ["/bin/sh", "-c", SUPERVISE, "sh", script.text, "sh", ...script.args];
+  const helper = await engine.createHelper(withHostPrograms(command, script.access), signal);
   let socket: Duplex | undefined;
   try {
     socket = await helper.attach(signal);
@@ -52,7 +53,12 @@ export async function runScript(
   }
 }
 
-function configOf({ access, args, text }: HostScript): ContainerCreateOptions {
+/** A helper that runs this command with the host's programs, and whose input ends when `skepd` disconnects. */
+export function withHostPrograms(
+  Cmd: string[],
+  access: HostConfig & { readonly Mounts: MountSettings[] },
+): ContainerCreateOptions {
+  const options = (access.SecurityOpt ?? []) as string[];
   const programs = PROGRAMS.filter((path) => existsSync(path)).map((path): MountSettings => ({
     Type: "bind",
     Source: path,
@@ -60,7 +66,7 @@ function configOf({ access, args, text }: HostScript): ContainerCreateOptions {
     ReadOnly: true,
   }));
   return {
-    Cmd: ["/bin/sh", "-c", SUPERVISE, "sh", text, "sh", ...args],
+    Cmd,
     OpenStdin: true,
     StdinOnce: true,
     NetworkDisabled: true,
@@ -71,7 +77,7 @@ function configOf({ access, args, text }: HostScript): ContainerCreateOptions {
       // An engine that adds its init by default would mount it among the host's programs.
       Init: false,
       LogConfig: { Type: "none", Config: {} },
-      SecurityOpt: ["label=disable", "no-new-privileges"],
+      SecurityOpt: ["label=disable", "no-new-privileges", ...options],
     },
   };
 }

@@ -7,6 +7,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Confiner } from "../engine/docker/confiner.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import { Copier, type CopierOptions } from "./copier.js";
+import type { HostPool } from "./pool/host-pool.js";
 import { VolumeContent, type VolumeContentOptions } from "./volume-content.js";
 import { VolumeCopies } from "./volume-copies.js";
 import { type KeepLog, VolumeEngine } from "./volume-engine.js";
@@ -23,6 +24,7 @@ interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "
   readonly dataDir: string;
   /** Stops a copy or a backup before the disk is full. */
   readonly guard: CopierOptions["guard"];
+  readonly pool: HostPool;
   /** Keeps helper containers from taking what the host needs. */
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
@@ -33,9 +35,13 @@ export function hostVolumes(options: HostVolumesOptions): {
   readonly content: VolumeContent;
   readonly copies: VolumeCopies;
 } {
-  const { client, clock, dataDir, guard } = options;
+  const { client, clock, confiner, dataDir, guard, keepLog, pool } = options;
   const { clusterId, hostname, nodeId } = options.identity;
-  const engine = new VolumeEngine(client, nodeId, options.confiner, options.keepLog);
+  const engine = new VolumeEngine(client, nodeId, {
+    confiner,
+    keepLog,
+    beforeMount: (names, signal) => pool.tasks.attachFor(names, signal),
+  });
   const directory = join(dataDir, "worker", "copies");
   const copier = new Copier({ engine, guard, hostname, directory });
   const users = new VolumeUsers({ engine, clusterId, clock });

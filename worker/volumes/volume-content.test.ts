@@ -10,6 +10,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { BLOCK_BYTES } from "../../shared/tar/tar-header.js";
 import { FakeDisk } from "../../test/fake-disk.js";
+import { poolOn } from "../../test/pool-on.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { VolumeList } from "../engine/docker/volume-list.js";
 import { hostVolumes } from "./host-volumes.js";
@@ -40,6 +41,7 @@ beforeEach(async () => {
   ({ content } = hostVolumes({
     ...{ client, identity, list, clock: systemClock, logger: silentLogger },
     guard: disk.guard,
+    pool: poolOn(disk, { client, identity, list, dataDir: `${engine.socketPath}-data` }),
     holds: new VolumeHolds({ clock: systemClock }),
     dataDir: `${engine.socketPath}-data`,
     random: seededRandom("content"),

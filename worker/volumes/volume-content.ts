@@ -45,6 +45,8 @@ import type { EngineIdentity } from "../engine/engine.js";
 import type { Copier } from "./copier.js";
 import type { DiskGuard } from "./disk-guard/disk-guard.js";
 import { OrderQueue } from "./order-queue.js";
+import { pooledPlace } from "./pool/core/layout.js";
+import type { HostPool } from "./pool/host-pool.js";
 import {
   type EngineContainer,
   HELPER_LABEL,
@@ -60,6 +62,7 @@ export interface VolumeContentOptions {
   readonly engine: VolumeEngine;
   readonly copier: Copier;
   readonly guard: Pick<DiskGuard, "whileRoom">;
+  readonly pool: Pick<HostPool, "copies">;
   readonly random: Random;
   readonly identity: Omit<EngineIdentity, "hostname">;
   readonly list: VolumeList;
@@ -143,10 +146,13 @@ export class VolumeContent {
   /** This also removes the containers of ended tasks that have the volume. @throws as `read` */
   async remove(name: string, signal: AbortSignal): Promise<void> {
     const remove = async (until: AbortSignal): Promise<void> => {
-      if (!(await this.#exists(name, until))) throw new NotFoundError("volume", name);
+      const volume = await this.#engine.inspect(name, until);
+      if (volume === undefined) throw new NotFoundError("volume", name);
       for (const { Id, Labels } of await this.#idleContainers(name, until))
         await this.#engine.removeContainer(Id, Labels);
-      await this.#engine.removeVolume(name);
+      const place = pooledPlace(volume.Options);
+      if (place === undefined) await this.#engine.removeVolume(name);
+      else await this.#options.pool.copies.remove(name, place, until);
     };
     await this.#queue.run([name], remove, signal);
     await this.#options.list.refresh(signal);

@@ -3,6 +3,7 @@
  *
  * The engine cannot rename a volume. So a second volume is created, the data directory is moved into it, and
  * the first one is removed. The labels show a rename that was interrupted, and the next start finishes it.
+ * Both volumes of a pooled copy mount the same subvolume, so it has no data to move.
  */
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
@@ -17,6 +18,11 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Labels } from "../../shared/model/settings/setting.js";
+import type {
+  CloneOrder,
+  PoolOrder,
+  SnapshotOrder,
+} from "../../shared/model/standby/standby-orders.js";
 import { VOLUME_COPY_LABEL } from "../../shared/model/volumes/local-volumes.js";
 import type {
   CopyName,
@@ -38,6 +44,8 @@ import { contentLabels, localCopies, type VolumeList } from "../engine/docker/vo
 import type { Copier, CopyRun } from "./copier.js";
 import { type HostScript, runScript } from "./host-script.js";
 import { OrderQueue } from "./order-queue.js";
+import { engineOptions } from "./pool/core/layout.js";
+import type { HostPool } from "./pool/host-pool.js";
 import { uncancelled, type VolumeEngine } from "./volume-engine.js";
 import type { VolumeHolds } from "./volume-holds.js";
 import type { VolumeUsers } from "./volume-users.js";
@@ -63,6 +71,7 @@ interface VolumeCopiesOptions {
   readonly engine: VolumeEngine;
   readonly users: VolumeUsers;
   readonly copier: Copier;
+  readonly pool: Pick<HostPool, "copies" | "whileRoom">;
   readonly holds: VolumeHolds;
   readonly list: VolumeList;
   readonly logger: Logger;
@@ -76,9 +85,12 @@ export class VolumeCopies {
     this.#options = options;
   }
 
-  async carryOut(order: DiskOrder, source: OrderSource, signal: AbortSignal): Promise<void> {
-    const ids = order.kind === "copy" ? [order.from.id, order.to.id] : [order.copy.id];
-    await this.#queue.run(ids, (until) => this.#execute(order, source, until), signal);
+  async carryOut(
+    order: DiskOrder | PoolOrder,
+    source: OrderSource,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#queue.run(copyIdsOf(order), (until) => this.#execute(order, source, until), signal);
     await this.#options.list.refresh(uncancelled());
   }
 
@@ -98,10 +110,14 @@ export class VolumeCopies {
     }
   }
 
-  #execute(order: DiskOrder, source: OrderSource, signal: AbortSignal): Promise<void> {
+  #execute(order: DiskOrder | PoolOrder, source: OrderSource, signal: AbortSignal): Promise<void> {
     switch (order.kind) {
       case "create":
-        return this.#create(order.copy, order.labels, signal);
+        return this.#create(order.copy, order, signal);
+      case "clone":
+        return this.#clone(order, signal);
+      case "snapshot":
+        return this.#snapshot(order, signal);
       case "copy":
         return this.#copy(order, source, signal);
       case "send":
@@ -115,10 +131,27 @@ export class VolumeCopies {
     }
   }
 
-  async #create(copy: CopyName, labels: Labels, signal: AbortSignal): Promise<void> {
+  async #create(
+    copy: CopyName,
+    { isPooled, labels }: { readonly isPooled?: boolean | undefined; readonly labels: Labels },
+    signal: AbortSignal,
+  ): Promise<void> {
     if (find(await this.#all(signal), copy) !== undefined) return;
-    await this.#createVolume(copy, labels);
+    if (isPooled === true) await this.#options.pool.copies.create({ ...copy, labels }, signal);
+    else await this.#createVolume(copy, labels);
     await this.#options.list.refresh(signal);
+  }
+
+  async #clone({ copy, labels, snapshot }: CloneOrder, signal: AbortSignal): Promise<void> {
+    await this.#options.pool.copies.clone(snapshot, { ...copy, labels }, signal);
+    await this.#require(copy, signal);
+  }
+
+  async #snapshot({ copies }: SnapshotOrder, signal: AbortSignal): Promise<void> {
+    const all = await this.#all(signal);
+    const pairs = copies.map(({ from, to }) => ({ from: required(all, from), to }));
+    await this.#options.pool.copies.snapshot(pairs, signal);
+    for (const { to } of copies) await this.#require(to, signal);
   }
 
   async #createVolume(
@@ -134,13 +167,15 @@ export class VolumeCopies {
   }
 
   async #copy(
-    { from, holdId, to }: CopyOrder,
+    { from, holdId, isPooled, to }: CopyOrder,
     { onProgress }: OrderSource,
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#create(to, contentLabels(await this.#require(from, signal)), signal);
+    const labels = contentLabels(await this.#require(from, signal));
+    await this.#create(to, { labels, isPooled }, signal);
     await this.#options.users.remove(to.name, signal);
-    await this.#read(from, holdId, { to: to.name, onProgress }, signal);
+    const guard = await this.#guardOf(to, signal);
+    await this.#read(from, holdId, { to: to.name, guard, onProgress }, signal);
     await this.#require(to, signal);
   }
 
@@ -159,22 +194,31 @@ export class VolumeCopies {
   }
 
   async #receive(
-    { connectionId, copy, isLast, labels }: ReceiveOrder,
+    { connectionId, copy, isLast, isPooled, labels }: ReceiveOrder,
     { connect, onProgress }: OrderSource,
     signal: AbortSignal,
   ): Promise<void> {
     const { copier, users } = this.#options;
-    await this.#create(copy, labels, signal);
+    await this.#create(copy, { labels, isPooled }, signal);
     await users.remove(copy.name, signal);
     const from = await connect(connectionId, signal);
-    await copier.run({ from, to: copy.name, pass: isLast ? "last" : "live", onProgress }, signal);
+    const guard = await this.#guardOf(copy, signal);
+    await copier.run(
+      { from, to: copy.name, pass: isLast ? "last" : "live", guard, onProgress },
+      signal,
+    );
     await this.#require(copy, signal);
+  }
+
+  async #guardOf(target: CopyName, signal: AbortSignal): Promise<CopyRun["guard"]> {
+    const { pooled } = await this.#require(target, signal);
+    return pooled && this.#options.pool;
   }
 
   async #read(
     copy: CopyName,
     holdId: string | undefined,
-    target: Pick<CopyRun, "onProgress" | "to">,
+    target: Pick<CopyRun, "guard" | "onProgress" | "to">,
     signal: AbortSignal,
   ): Promise<void> {
     const { copier, holds, users } = this.#options;
@@ -208,14 +252,17 @@ export class VolumeCopies {
     }
     if (from.Name === to) return;
     const merged = { ...from.Labels, ...labels, [RENAMED_LABEL]: renamedFrom(from) };
-    await this.#moveData(
-      from,
-      await this.#createVolume({ ...copy, name: to }, merged, from.Options),
-    );
+    const options = from.pooled === undefined ? from.Options : engineOptions(from.pooled);
+    await this.#moveData(from, await this.#createVolume({ ...copy, name: to }, merged, options));
   }
 
-  async #moveData(from: EngineVolume, to: EngineVolume): Promise<void> {
+  async #moveData(from: LocalCopy, to: EngineVolume): Promise<void> {
     const { engine } = this.#options;
+    if (from.pooled !== undefined) {
+      await engine.syncVolume(to);
+      await engine.removeVolume(from.Name);
+      return;
+    }
     // A directory can be renamed only within one mount.
     const Source = dirname(dirname(from.Mountpoint));
     const script: HostScript = {
@@ -239,7 +286,7 @@ export class VolumeCopies {
   }
 
   async #discard({ copy, holdId }: DiscardOrder, signal: AbortSignal): Promise<void> {
-    const { engine, holds, users } = this.#options;
+    const { engine, holds, pool, users } = this.#options;
     const all = await this.#all(signal);
     const volume = find(all, copy);
     if (volume === undefined) return;
@@ -248,18 +295,29 @@ export class VolumeCopies {
     until.throwIfAborted();
     const begun = unfinishedRenames(all).find(({ from }) => from === volume);
     if (begun !== undefined) await engine.removeVolume(begun.to.Name);
-    await engine.removeVolume(copy.name);
+    if (volume.pooled === undefined) await engine.removeVolume(copy.name);
+    else await pool.copies.remove(copy.name, volume.pooled, until);
   }
 
   async #require(copy: CopyName, signal: AbortSignal): Promise<LocalCopy> {
-    const volume = find(await this.#all(signal), copy);
-    if (volume === undefined) throw new NotFoundError("volume", copy.name);
-    return volume;
+    return required(await this.#all(signal), copy);
   }
 
   #all(signal: AbortSignal): Promise<LocalCopy[]> {
     return localCopies(this.#options.engine.client, signal);
   }
+}
+
+/** A snapshot only reads its originals, so it ends no other order for them. */
+function copyIdsOf(order: DiskOrder | PoolOrder): string[] {
+  if (order.kind === "snapshot") return order.copies.map(({ to }) => to.id);
+  return order.kind === "copy" ? [order.from.id, order.to.id] : [order.copy.id];
+}
+
+function required(all: readonly LocalCopy[], copy: CopyName): LocalCopy {
+  const volume = find(all, copy);
+  if (volume === undefined) throw new NotFoundError("volume", copy.name);
+  return volume;
 }
 
 /** @throws FailedPreconditionError the copy has another name, so the order is outdated */

@@ -1,4 +1,9 @@
 /** The engine's volumes, the containers that have them, and the helper containers through which Skep reaches them. */
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
@@ -16,6 +21,8 @@ const EMPTY_IMAGE = "skep/empty:1";
 const EMPTY_TAR = "\0".repeat(1_024);
 /** Label of helpers, with the id of the node whose agent created them. */
 export const HELPER_LABEL = "skep.volume.node";
+/** Label of the pool's helper, which outlasts the orders. */
+export const POOL_HELPER_LABEL = "skep.volume.pool";
 
 export interface EngineContainer {
   readonly Id: string;
@@ -32,17 +39,22 @@ export function uncancelled(): AbortSignal {
 /** Saves the log of a task's container before the container is removed. */
 export type KeepLog = (labels: EngineContainer["Labels"]) => Promise<void>;
 
+interface VolumeEngineOptions {
+  readonly confiner?: Pick<Confiner, "cgroupParent"> | undefined;
+  readonly keepLog?: KeepLog | undefined;
+  /** Called with the volumes of a helper before it is created. */
+  readonly beforeMount?: (names: readonly string[], signal: AbortSignal) => Promise<unknown>;
+}
+
 export class VolumeEngine {
   readonly client: EngineClient;
   readonly #nodeId: NodeId;
-  readonly #confiner: Confiner | undefined;
-  readonly #keepLog: KeepLog | undefined;
+  readonly #options: VolumeEngineOptions;
 
-  constructor(client: EngineClient, nodeId: NodeId, confiner?: Confiner, keepLog?: KeepLog) {
+  constructor(client: EngineClient, nodeId: NodeId, options: VolumeEngineOptions = {}) {
     this.client = client;
     this.#nodeId = nodeId;
-    this.#confiner = confiner;
-    this.#keepLog = keepLog;
+    this.#options = options;
   }
 
   inspect(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
@@ -60,6 +72,16 @@ export class VolumeEngine {
     return this.client.request({ method: "POST", path: "/volumes/create", body }, uncancelled());
   }
 
+  /**
+   * The engine does not sync the options of a volume. Without them, it would mount an empty directory after a
+   * power cut. Where `skepd` cannot see the engine's folder, all file systems are synced.
+   */
+  async syncVolume({ Mountpoint }: EngineVolume): Promise<void> {
+    const folder = dirname(Mountpoint);
+    const paths = [join(folder, "opts.json"), folder, dirname(folder)];
+    await promisify(execFile)("sync", paths.every(existsSync) ? paths : []);
+  }
+
   /** @throws FailedPreconditionError a container has it */
   async removeVolume(name: string): Promise<void> {
     const volume = dockerodeOf(this.client, uncancelled()).getVolume(encodeURIComponent(name));
@@ -75,12 +97,22 @@ export class VolumeEngine {
     return this.#containers({ volume: [name] }, signal);
   }
 
-  helpers(signal: AbortSignal): Promise<readonly EngineContainer[]> {
-    return this.#containers({ label: [`${HELPER_LABEL}=${this.#nodeId}`] }, signal);
+  /** The helpers of orders. */
+  async helpers(signal: AbortSignal): Promise<readonly EngineContainer[]> {
+    const all = await this.#containers({ label: [`${HELPER_LABEL}=${this.#nodeId}`] }, signal);
+    return all.filter(({ Labels }) => Labels?.[POOL_HELPER_LABEL] === undefined);
   }
 
   /** The container has no files of its own and no network. Its label lets the next `skepd` remove it. */
-  createHelper(options: ContainerCreateOptions, signal: AbortSignal): Promise<HelperContainer> {
+  async createHelper(
+    options: ContainerCreateOptions,
+    signal: AbortSignal,
+  ): Promise<HelperContainer> {
+    const volumes = (options.HostConfig?.Mounts ?? []).filter(({ Type }) => Type === "volume");
+    await this.#options.beforeMount?.(
+      volumes.map(({ Source }) => Source),
+      signal,
+    );
     const config = {
       ...options,
       Image: EMPTY_IMAGE,
@@ -88,11 +120,11 @@ export class VolumeEngine {
       HostConfig: {
         ...options.HostConfig,
         NetworkMode: "none",
-        CgroupParent: this.#confiner?.cgroupParent,
+        CgroupParent: this.#options.confiner?.cgroupParent,
       },
     };
     const provideImage = (): Promise<void> => this.#createImage(signal);
-    return HelperContainer.create(this.client, { config, provideImage }, signal);
+    return await HelperContainer.create(this.client, { config, provideImage }, signal);
   }
 
   /**
@@ -100,7 +132,7 @@ export class VolumeEngine {
    * @param labels of a task's container, whose anonymous volumes may have to outlast it
    */
   async removeContainer(id: string, labels?: EngineContainer["Labels"]): Promise<void> {
-    await this.#keepLog?.(labels);
+    await this.#options.keepLog?.(labels);
     const anonymousVolumes = tracksAnonymousVolumes(labels ?? {}) ? "keep" : "remove";
     await removeContainer(this.client, id, { anonymousVolumes });
   }

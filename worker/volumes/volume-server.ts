@@ -16,6 +16,7 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
+import type { PoolOrder } from "../../shared/model/standby/standby-orders.js";
 import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -157,11 +158,10 @@ export class VolumeServer {
         case "receive":
         case "rename":
         case "discard":
-          await this.#carryOut(order, exchange);
-          return undefined;
         case "clone":
         case "snapshot":
-          throw new FailedPreconditionError("this host has no pool");
+          await this.#carryOut(order, exchange);
+          return undefined;
         case "drop-snapshots":
         case "moments":
         case "round":
@@ -178,7 +178,7 @@ export class VolumeServer {
     }
   }
 
-  async #carryOut(order: DiskOrder, exchange: Exchange): Promise<void> {
+  async #carryOut(order: DiskOrder | PoolOrder, exchange: Exchange): Promise<void> {
     const { clock, copies } = this.#options;
     const { stream } = exchange;
     let latest: CopyProgress | undefined;

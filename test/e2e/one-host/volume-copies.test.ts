@@ -23,6 +23,7 @@ import { hostVolumes } from "../../../worker/volumes/host-volumes.js";
 import { VolumeHolds } from "../../../worker/volumes/volume-holds.js";
 import { FakeDisk } from "../../fake-disk.js";
 import { NodeAgents } from "../../node-agents.js";
+import { poolOn } from "../../pool-on.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
 
@@ -106,10 +107,11 @@ async function start(socketPath: string): Promise<void> {
   disk = new FakeDisk(clock);
   agents = await NodeAgents.start();
   for (const nodeId of [B, A]) {
+    const identity = { clusterId: PREFIX as ClusterId, nodeId, hostname: nodeId };
+    const host = { client, identity, list, dataDir: join(folder, nodeId) };
     local = hostVolumes({
-      ...{ client, clock, holds, list, logger, random: seededRandom(nodeId) },
-      identity: { clusterId: PREFIX as ClusterId, nodeId, hostname: nodeId },
-      dataDir: join(folder, nodeId),
+      ...{ ...host, clock, holds, logger, random: seededRandom(nodeId) },
+      pool: poolOn(disk, host),
       guard: disk.guard,
       isShutDown: () => false,
     });

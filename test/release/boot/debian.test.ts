@@ -193,7 +193,7 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
   if (!IS_EMULATED)
     test("the site works after an upgrade of the engine's packages", LONG, async () => {
       await onAll(REINSTALL);
-      await onAll("apt-get --yes autoremove; which dockerd nft rsync conntrack");
+      await onAll("apt-get --yes autoremove; which dockerd nft rsync conntrack btrfs");
       await site.untilItAnswers();
     });
 

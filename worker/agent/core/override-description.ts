@@ -10,6 +10,7 @@ import type {
   ReleaseDescription,
   ReportedVolumes,
 } from "../../../shared/docker-api/node-spec.js";
+import type { PoolDescription } from "../../../shared/docker-api/pool.js";
 import type { GenericResource } from "../../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
 
@@ -23,6 +24,7 @@ export interface DescriptionOverrides {
   /** The disks that are short of space; undefined if none is. */
   readonly disk?: DiskDescription | undefined;
   readonly rebootDueSince?: string | undefined;
+  readonly pool?: PoolDescription | undefined;
   readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
   readonly directoryUses?: readonly DirectoryUse[];
@@ -37,6 +39,7 @@ export function overrideDescription(
     disk,
     hostname,
     generics = [],
+    pool,
     ports,
     rebootDueSince,
     release,
@@ -51,6 +54,7 @@ export function overrideDescription(
     ...(disk !== undefined && { Disk: disk }),
     ...(rebootDueSince !== undefined && { RebootDueSince: rebootDueSince }),
     ...(ports !== undefined && { Ports: ports }),
+    ...(pool !== undefined && { Pool: pool }),
     ...volumes,
     ...(directoryUses.length > 0 && { DirectoryUses: [...directoryUses] }),
     ...(tls !== undefined && { TLSInfo: tls }),

@@ -20,6 +20,7 @@ import { ImagePuller } from "./image-puller.js";
 import { LogLimits } from "./log-limits.js";
 import type { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
+import type { VolumeProvider } from "./volume-provider.js";
 
 /**
  * This limit is separate from the limit of starts, so that the first containers start while the
@@ -34,6 +35,7 @@ export class ContainerCreator {
   readonly images: ImagePuller;
   readonly #pulledImages: PulledImages | undefined;
   readonly #volumes: VolumeList | undefined;
+  readonly provider: VolumeProvider | undefined;
   readonly logs: LogLimits;
   readonly #creates = new Limiter(CONCURRENT_CREATES);
 
@@ -44,6 +46,7 @@ export class ContainerCreator {
     readonly pulledImages?: PulledImages | undefined;
     readonly clusterImages?: ClusterImages | undefined;
     readonly volumes?: VolumeList | undefined;
+    readonly provider?: VolumeProvider | undefined;
     readonly logger: Logger;
   }) {
     this.#client = options.client;
@@ -51,6 +54,7 @@ export class ContainerCreator {
     this.#identity = options.identity;
     this.#pulledImages = options.pulledImages;
     this.#volumes = options.volumes;
+    this.provider = options.provider;
     this.logs = new LogLimits(options.client);
     this.images = new ImagePuller(
       options.client,
@@ -82,6 +86,12 @@ export class ContainerCreator {
     return this.#createOnce(run, name, config, signal);
   }
 
+  /** Unlike the spec, the container also has the volumes of its image. */
+  async volumesOf(container: string, signal: AbortSignal): Promise<string[]> {
+    const { Mounts } = await dockerodeOf(this.#client, signal).getContainer(container).inspect();
+    return Mounts.map(({ Name }) => Name).filter((name) => name !== undefined);
+  }
+
   /** Anonymous volumes are removed with the container, as in Swarm, unless this host tracks them. */
   async remove(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     const keepsVolumes = (await this.#volumes?.anonymous?.areMountedBy(taskId, signal)) === true;
@@ -104,13 +114,14 @@ export class ContainerCreator {
   }
 
   async #createOnce(
-    { inheritedVolumes = [], taskId }: TaskRun,
+    { inheritedVolumes = [], taskId, template }: TaskRun,
     name: string,
     given: ContainerConfig,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
+    const provided = (await this.provider?.beforeCreate(template, given, signal)) ?? given;
     const config =
-      (await this.#volumes?.anonymous?.mountIn(given, inheritedVolumes, signal)) ?? given;
+      (await this.#volumes?.anonymous?.mountIn(provided, inheritedVolumes, signal)) ?? provided;
     try {
       const create = (): Promise<string> => this.#createBounded(name, config, signal);
       const containerId = await this.#creates.run(create, signal);

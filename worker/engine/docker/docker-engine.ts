@@ -66,6 +66,7 @@ import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./ove
 import { requireApi, requireOptions } from "./required-api.js";
 import { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
+import type { VolumeProvider } from "./volume-provider.js";
 
 /** Added to a task's grace period: after it the engine kills the container and cleans up. */
 const STOP_MARGIN_MS = 60_000;
@@ -95,6 +96,7 @@ export interface DockerEngineOptions {
   readonly clusterImages?: ClusterImages | undefined;
   /** The engine keeps this list current. It tells the managers where volumes are. */
   readonly volumes?: VolumeList;
+  readonly provider?: VolumeProvider;
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -219,15 +221,9 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       await this.#networks?.connect(created.containerId, networks.attachments, api, signal);
     const volumes = localVolumes(spec).map((volume) => fillPlaceholders(volume, values));
     if (tracksAnonymousVolumes(spec.ContainerSpec?.Labels))
-      volumes.push(...(await this.#volumesOf(name, signal)));
+      volumes.push(...(await this.#creator.volumesOf(name, signal)));
     await this.#volumes?.include(volumes, signal);
     return created;
-  }
-
-  /** Unlike the spec, the container also has the volumes of its image. */
-  async #volumesOf(container: string, signal: AbortSignal): Promise<string[]> {
-    const { Mounts } = await dockerodeOf(this.#client, signal).getContainer(container).inspect();
-    return Mounts.map(({ Name }) => Name).filter((name) => name !== undefined);
   }
 
   /** @returns undefined for a task without cluster networks */
@@ -245,6 +241,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async start(taskId: TaskId, signal: AbortSignal): Promise<TaskObservation> {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
+    await this.#creator.provider?.beforeStart(containerId, signal);
     try {
       const container = dockerodeOf(this.#client, signal).getContainer(containerId);
       const start = async (): Promise<void> => {

@@ -6,6 +6,7 @@ import { hostname } from "node:os";
 import { dirname } from "node:path";
 
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
+import type { PooledPlace } from "../../volumes/pool/core/layout.js";
 
 /**
  * The label of a copy that was renamed. Its value, such as `2:data`, is the number of renames and
@@ -26,6 +27,8 @@ export interface EngineVolume {
 
 export interface LocalCopy extends EngineVolume {
   readonly id: string;
+  /** Present if the copy is in a pool. `Options` then lacks those by which the engine mounts it. */
+  readonly pooled?: PooledPlace;
 }
 
 export function derivedCopyId(...parts: readonly (string | bigint)[]): string {
@@ -33,7 +36,7 @@ export function derivedCopyId(...parts: readonly (string | bigint)[]): string {
 }
 
 /** Leaves out the volumes that were removed meanwhile. */
-export async function withIds(volumes: readonly EngineVolume[]): Promise<LocalCopy[]> {
+export async function withIds(volumes: readonly Omit<LocalCopy, "id">[]): Promise<LocalCopy[]> {
   const machine = await readFile("/etc/machine-id", "utf8").catch(() => "");
   const copies = volumes.map(async (volume) => {
     const id = volume.Labels?.[VOLUME_COPY_LABEL] ?? (await fingerprint(volume, machine));

@@ -22,6 +22,7 @@ import {
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { pooledPlace } from "../../volumes/pool/core/layout.js";
 import { networkMounts } from "../core/network-mounts.js";
 import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {
@@ -144,11 +145,16 @@ export async function localCopies(client: EngineClient, signal: AbortSignal): Pr
     client,
     signal,
   ).listVolumes();
-  const local = listed.Volumes?.filter(
+  const local = listed.Volumes?.map(withoutPoolOptions).filter(
     ({ Driver, Name, Options }) =>
       isLocalVolume({ Name: Driver, ...(Options && { Options }) }) && !isGeneratedVolumeName(Name),
   );
   return await withIds(local ?? []);
+}
+
+function withoutPoolOptions(volume: EngineVolume): Omit<LocalCopy, "id"> {
+  const pooled = pooledPlace(volume.Options);
+  return pooled === undefined ? volume : { ...volume, Options: null, pooled };
 }
 
 /** The labels that another copy of the volume has as well. */
@@ -185,11 +191,16 @@ function detailsOf(copies: readonly LocalCopy[]): Record<string, VolumeDetail> {
     .sort((a, b) => a.bytes - b.bytes || compareText(a.Name, b.Name));
   const details = new Map<string, VolumeDetail>();
   let totalBytes = 0;
-  for (const { bytes, id, Labels, Name, Options } of sized) {
+  for (const { bytes, id, Labels, Name, Options, pooled } of sized) {
     const { [RENAMED_LABEL]: _renamed, ...labels } = Labels ?? {};
     totalBytes += bytes;
     const fits = bytes <= LABEL_BYTES_MAX.ofVolume && totalBytes <= LABEL_BYTES_MAX.ofNode;
-    details.set(Name, { ID: id, ...(fits && { Labels: labels }), Options: Options ?? {} });
+    details.set(Name, {
+      ID: id,
+      ...(fits && { Labels: labels }),
+      Options: Options ?? {},
+      ...(pooled && { Pooled: true }),
+    });
   }
   return Object.fromEntries(details);
 }

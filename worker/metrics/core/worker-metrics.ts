@@ -17,6 +17,8 @@ export interface WorkerFigures {
   readonly routes?: readonly RouteTotal[] | undefined;
   /** Absent on a host without volumes. */
   readonly standbys?: StandbyFigures | undefined;
+  /** Absent on a host without a pool. */
+  readonly pool?: { readonly sizeBytes: number; readonly freeBytes: number } | undefined;
 }
 
 /** @param figures undefined outside of a cluster: the metrics then have no samples */
@@ -59,6 +61,16 @@ export function workerMetrics(figures: WorkerFigures | undefined): readonly Metr
       type: "counter",
       samples: dns === undefined || dns === "down" ? [] : dns,
     },
+    gauge(
+      "skep_pool_size_bytes",
+      "Size of this host's pool, which has the volumes with a standby.",
+      oneSample(figures?.pool?.sizeBytes),
+    ),
+    gauge(
+      "skep_pool_free_bytes",
+      "Room for data in this host's pool, without what its file may still grow by.",
+      oneSample(figures?.pool?.freeBytes),
+    ),
     ...routeMetrics(figures?.routes ?? []),
     ...standbyMetrics(figures?.standbys),
   ];

@@ -74,26 +74,12 @@ export class DiskGuard {
   }
 
   /** Aborts `write` when a disk has reached its reserve. @throws FailedPreconditionError with that cause */
-  async whileRoom<T>(
+  whileRoom<T>(
     what: string,
     write: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal,
   ): Promise<T> {
-    using writing = childController(signal);
-    let failure: FailedPreconditionError | undefined;
-    const watching = this.untilShort("writer", writing.signal).then((shortage) => {
-      if (shortage === undefined) return;
-      failure = new FailedPreconditionError(`${what} was stopped for lack of room: ${shortage}`);
-      writing.abort(failure);
-    });
-    try {
-      return await write(writing.signal);
-    } catch (error) {
-      throw failure ?? error;
-    } finally {
-      writing.abort();
-      await watching;
-    }
+    return stopOnShortage(what, (until) => this.untilShort("writer", until), write, signal);
   }
 
   async #measureAll(volume: string | undefined): Promise<DiskUsage[]> {
@@ -112,5 +98,35 @@ export class DiskGuard {
     const folder = `${root}/volumes`;
     const own = volume === undefined ? undefined : await disks.measure(`${folder}/${volume}/_data`);
     return own ?? (await disks.measure(folder));
+  }
+}
+
+/**
+ * Aborts `write` when `untilShort` has found a shortage, or has failed.
+ * @throws FailedPreconditionError with that shortage
+ */
+export async function stopOnShortage<T>(
+  what: string,
+  untilShort: (signal: AbortSignal) => Promise<string | undefined>,
+  write: (signal: AbortSignal) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  using writing = childController(signal);
+  let failure: unknown;
+  const fail = (cause: unknown): void => {
+    failure = cause;
+    writing.abort(cause);
+  };
+  const watching = untilShort(writing.signal).then((shortage) => {
+    if (shortage !== undefined)
+      fail(new FailedPreconditionError(`${what} was stopped for lack of room: ${shortage}`));
+  }, fail);
+  try {
+    return await write(writing.signal);
+  } catch (error) {
+    throw failure ?? error;
+  } finally {
+    writing.abort();
+    await watching;
   }
 }

@@ -8,11 +8,14 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import { isVolumeName } from "../../../shared/model/backup.js";
 import { ROOM_PATHS } from "../../../shared/model/disk-room.js";
+import type { HostPool } from "../pool/host-pool.js";
 import type { DiskGuard } from "./disk-guard.js";
 import type { GuardedTasks } from "./guarded-tasks.js";
 
 export interface RoomRequestsOptions {
   readonly guard: DiskGuard;
+  /** It answers for the volumes that are in it. */
+  readonly pool?: Pick<HostPool, "roomOf" | "untilShort"> | undefined;
   readonly tasks: Pick<GuardedTasks, "lastStop">;
   /** The space that a volume takes on its disk. */
   readonly sizeOf: (volume: string, signal: AbortSignal) => Promise<number>;
@@ -27,7 +30,7 @@ export class RoomRequests {
 
   /** @param target the path with its query @param response ends the work when it closes */
   async answer(target: string, response: ServerResponse): Promise<object> {
-    const { guard, sizeOf, tasks } = this.#options;
+    const { guard, pool, sizeOf, tasks } = this.#options;
     const [path, query] = target.split("?");
     const volume = new URLSearchParams(query).get("volume") ?? undefined;
     if (volume !== undefined && !isVolumeName(volume))
@@ -35,12 +38,18 @@ export class RoomRequests {
     const closed = new AbortController();
     const close = (): void => closed.abort(new UnavailableError("the manager has hung up"));
     response.once("close", close).socket?.once("end", close);
-    if (path === ROOM_PATHS.room)
-      return { ...((await guard.readRoom(volume)) ?? throwInvisible()), LastStop: tasks.lastStop };
-    if (path === ROOM_PATHS.shortage)
-      return {
-        Reason: (await guard.untilShort("writer", closed.signal, volume)) ?? throwInvisible(),
-      };
+    const pooled = volume === undefined ? undefined : await pool?.roomOf(volume, closed.signal);
+    if (path === ROOM_PATHS.room) {
+      const room = (await guard.readRoom(volume)) ?? throwInvisible();
+      return { ...room, Volumes: pooled ?? room.Volumes, LastStop: tasks.lastStop };
+    }
+    if (path === ROOM_PATHS.shortage) {
+      const shortage =
+        pooled === undefined
+          ? guard.untilShort("writer", closed.signal, volume)
+          : pool?.untilShort(closed.signal);
+      return { Reason: (await shortage) ?? throwInvisible() };
+    }
     if (path !== ROOM_PATHS.size) throw new UnknownRouteError();
     if (volume === undefined) throw new InvalidArgumentError("name a volume");
     return { Bytes: await sizeOf(volume, closed.signal) };
