@@ -6,6 +6,7 @@ import { DEPLOY_FLAGS } from "../stacks/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 import { findReleases, releaseNumber } from "../stacks/releases/find-releases.js";
 import { ALLOW_OUTDATED_FLAG } from "./volume/outdated-flag.js";
+import { toggle } from "../flags/numbers.js";
 
 const { plan, quiet, timeout } = DEPLOY_FLAGS;
 
@@ -14,7 +15,17 @@ export const rollbackCommand = defineCommand({
   summary: "Return this project to an earlier release",
   synopsis: "[OPTIONS] [RELEASE]",
   arguments: AT_MOST_ONE_ARGUMENT,
-  flags: { ...PROJECT_FLAGS, ...ALLOW_OUTDATED_FLAG, ...SHOW_VALUES_FLAG, plan, quiet, timeout },
+  flags: {
+    ...PROJECT_FLAGS,
+    ...ALLOW_OUTDATED_FLAG,
+    "restore-data": toggle(
+      "Restore the snapshot of the release's data, and keep the newer data as a copy",
+    ),
+    ...SHOW_VALUES_FLAG,
+    plan,
+    quiet,
+    timeout,
+  },
   async run(context, { flags, args }) {
     const to = releaseNumber(args[0]);
     const { currentStack } = await import("../stacks/current-stack.js");
@@ -29,7 +40,13 @@ export const rollbackCommand = defineCommand({
         `stack ${stack} has no release ${to}: choose one from \`skep history -p ${stack}\``,
       );
     const allowsOutdatedVolumes = flags["allow-outdated-volumes"] === true;
-    const rollback = { stack, to, flags, allowsOutdatedVolumes };
+    const rollback = {
+      stack,
+      to,
+      flags,
+      allowsOutdatedVolumes,
+      restoresData: flags["restore-data"] === true,
+    };
     if (to === undefined) await checkAfterAttempts(context, rollback, startedAtMs, releases);
     if (flags.plan === true) {
       await planRollback(context, rollback);

@@ -17,6 +17,7 @@ import { findOrphans, type Orphan } from "./orphans.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
 import { type ReadStack, wantedRelease } from "./wanted-release.js";
+import { volumeMoveLines } from "../../shared/plan-text/volume-moves.js";
 
 export interface PlannedDeployment {
   /** The stack, including the secrets that this deployment generates. */
@@ -136,6 +137,8 @@ function linesOf({ encryptsIngress, wanted }: PlannedDeployment, plan: Deploymen
     ),
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
+    ...(plan.SnapshotVolumes ? [`take a snapshot of ${plan.SnapshotVolumes.join(", ")}`] : []),
+    ...volumeMoveLines(plan.VolumeMoves),
     ...plan.Services.flatMap(({ Changes, Do, Plan }) => [
       `${Do === "create" && Changes.length > 0 ? "recreate" : Do} service ${Plan.Name}`,
       ...Changes.map((change) => `  ${change}`),

@@ -7,7 +7,7 @@ import { ReleaseDependency, RollbackRequest } from "./release.js";
 import type { RouteMove } from "./routes.js";
 import { Base64, choice, Flag, reply, struct, Text, TextList } from "./schema.js";
 import { ServiceSpec } from "./service-spec.js";
-import { type FileStep, PlannedFile, type StackPlan } from "./stack-plan.js";
+import { type FileStep, PlannedFile, type StackPlan, type VolumeMove } from "./stack-plan.js";
 
 const WantedDependency = Type.Object({ ...ReleaseDependency.properties, IsRequired: Flag });
 
@@ -57,6 +57,9 @@ export interface DeploymentPlan extends StackPlan {
   readonly MoveInterruption?: string | undefined;
   /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
   readonly GainedSources: readonly string[];
+  readonly VolumeMoves?: readonly VolumeMove[];
+  /** The keys of the volumes of which a snapshot precedes the new tasks. */
+  readonly SnapshotVolumes?: readonly string[];
 }
 
 export const FileUpload = Type.Object({

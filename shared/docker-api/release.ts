@@ -3,7 +3,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import type { RouteMove, RouteSwitch } from "./routes.js";
 import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
-import type { Difference } from "./stack-plan.js";
+import type { Difference, VolumeMove } from "./stack-plan.js";
 
 export const ReleaseDependency = Type.Object({
   Name: Text,
@@ -95,6 +95,10 @@ export const Release = reply(
     Keeps: TextList,
     /** The migrations that were deployed after the target of this rollback. Their changes to the data stay. */
     Migrations: TextList,
+    /** Whether this rollback has restored the snapshot before a release, or why it has not. */
+    Data: Text,
+    /** This undo has left the data as it is, and a rollback with `RestoreData` can restore the snapshot. */
+    OffersSnapshot: Flag,
     /** Why its watch has ended without a verdict, although it was still the newest release. */
     NoVerdict: Text,
     /** How the failed tasks ended and what they printed last, with the values of their variables masked. */
@@ -118,6 +122,8 @@ export const RollbackRequest = struct({
   To: Uint64,
   /** Services may return to volumes that lack later writes. */
   AllowOutdatedVolumes: Flag,
+  /** The volumes return to the snapshot that was taken when the stack left that release. Their present content is kept. */
+  RestoreData: Flag,
 });
 export type RollbackRequest = Static<typeof RollbackRequest>;
 
@@ -207,7 +213,20 @@ export interface RollbackPlan {
   readonly Migrations?: readonly string[];
   /** The restored secrets of databases, each with the services outside the stack that get it too. */
   readonly Passwords?: readonly { readonly Name: string; readonly Others: string[] }[];
+  readonly VolumeMoves?: readonly VolumeMove[];
+  readonly Snapshot?: OfferedSnapshot;
   readonly Warnings: readonly string[];
+}
+
+/** The data as it was when the stack left the target of a rollback. */
+export interface OfferedSnapshot {
+  /** The number of the release that it precedes. */
+  readonly Release: number;
+  readonly TakenAt: string;
+  /** The keys of its volumes. */
+  readonly Volumes: readonly string[];
+  /** The request has asked for it. */
+  readonly IsRestored: boolean;
 }
 
 export interface ReleaseRoutes {

@@ -86,6 +86,22 @@ const ServiceStep = reply(
 );
 export type ServiceStep = Static<typeof ServiceStep>;
 
+/** Volumes that follow their services to another node. */
+export const VolumeMove = reply(
+  {
+    /** The keys of the volumes. */
+    Volumes: TextList,
+    /** The names of all services that use them, and that stop for the move. */
+    Services: TextList,
+    /** Host names. */
+    From: Text,
+    To: Text,
+    ToNodeID: Text,
+  },
+  {},
+);
+export type VolumeMove = Static<typeof VolumeMove>;
+
 /** Each list has the order of the request. */
 export const StackPlan = reply(
   {

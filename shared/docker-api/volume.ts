@@ -36,14 +36,25 @@ export const ClusterVolume = reply(
     Role: choice("current", "kept", "scratch"),
     Origin: reply(
       {
-        Kind: choice("empty", "found", "archive", "backup", "restore", "recovery", "move"),
+        Kind: choice(
+          "empty",
+          "found",
+          "archive",
+          "backup",
+          "restore",
+          "recovery",
+          "move",
+          "release",
+        ),
         At: Timestamp,
       },
-      /** The id of the backup, or the host of the original. */
+      /** The id of the backup, the host of the original, or the number of the release. */
       { From: Text },
     ),
     /** Set for an anonymous volume, which is listed only with `?all=1`: its path in the container, and its last use. */
     Anonymous: reply({ Target: Text, UsedAt: Timestamp }, {}),
+    /** It is the snapshot before a release, which later snapshots displace. */
+    IsSnapshot: Type.Boolean(),
     /** When it stopped being current. */
     ReplacedAt: Timestamp,
     /** Why it is out of reach: its node is `down`, is `gone` from the cluster, or reports it as `missing`. The last two are listed only with `?all=1`. */

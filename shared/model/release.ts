@@ -60,3 +60,11 @@ export function migrationNote({
     ? `The migration is not undone: what ${names} has changed in the data stays.`
     : `The migrations are not undone: what ${names} have changed in the data stays.`;
 }
+
+/** Says what a rollback has done with the data, if there is anything to say. */
+export function dataNote(
+  release: Pick<Release, "Data" | "Migrations" | "Stack">,
+): string | undefined {
+  const notes = [release.Data, migrationNote(release)].filter((note) => note !== undefined);
+  return notes.length === 0 ? undefined : notes.join(" ");
+}

@@ -2,7 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { UndoPolicy } from "../docker-api/deployment.js";
-import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
+import { choice, Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
 import { UpdateStatus } from "../docker-api/service-spec.js";
 
 const DeployedService = Type.Object({
@@ -40,6 +40,8 @@ export const DeploymentState = Type.Object({
   timeoutMs: Type.Number(),
   undo: UndoPolicy,
   allowsOutdatedVolumes: Type.Optional(Flag),
+  /** The user has asked that the rollback restores the snapshot of its target's data. */
+  restoresData: Type.Optional(Flag),
   /** The index of the present stage. */
   stage: Uint64,
   /** The services that the present stage has reached. */
@@ -48,5 +50,18 @@ export const DeploymentState = Type.Object({
   hostFault: Type.Optional(HostFault),
   /** When a stage was last tried again, on the wall clock. Earlier faults excuse no further failure. */
   retriedAtMs: Type.Optional(Type.Number()),
+  /** The names of services whose specs are written, and whose new tasks do not start yet. */
+  held: Type.Optional(TextList),
+  /** The names of services whose tasks were stopped for the restore of a snapshot, until their specs are written. */
+  stopped: Type.Optional(TextList),
+  /** The operations on volumes that it has begun. `key` names the first volume, and `to` is a host name. */
+  moves: Type.Optional(Type.Array(Type.Object({ id: Text, key: Text, to: Text }))),
+  reverts: Type.Optional(Type.Array(Type.Object({ id: Text, key: Text }))),
+  /** `taking`: the copies of the snapshot are in the records. `over`: it was taken, or given up. */
+  snapshot: Type.Optional(choice("taking", "over")),
+  /** All services have converged, so the conversions of their volumes may stop them now. */
+  awaitsConversions: Type.Optional(Flag),
+  /** Why the deployment fails after its last stage. */
+  lateFailure: Type.Optional(Text),
 });
 export type DeploymentState = Static<typeof DeploymentState>;

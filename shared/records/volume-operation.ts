@@ -62,7 +62,12 @@ export const Part = Type.Union([
 export type Part = Static<typeof Part>;
 
 /** The tasks that mount the current copies of these volumes are stopped. Their nodes have the hold already. */
-export const Stop = Type.Object({ holdId: Text, volumes: TextList });
+export const Stop = Type.Object({
+  holdId: Text,
+  volumes: TextList,
+  /** A move has copied for the last time and sealed the hold, and waits for its deployment. */
+  isSealed: Type.Optional(Flag),
+});
 export type Stop = Static<typeof Stop>;
 
 /** `keptId` names the backup of the former content, and `done` is the result. */
@@ -253,6 +258,8 @@ export const Move = Type.Object({
   ...NODE_CHOICE,
   /** The move may stop tasks. */
   mayStop: Type.Optional(Flag),
+  /** The id of the deployment that sends the services to the node. The move commits only after that has written their specs. */
+  awaitedBy: Type.Optional(Text),
   ...MINIMUMS,
   ...REPLACEMENT,
 });

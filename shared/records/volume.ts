@@ -10,6 +10,20 @@ import type { NodeId, ServiceId } from "../model/ids.js";
 import { BackupLog } from "./backups.js";
 import { DistributedContent } from "./distributed-content.js";
 
+/** What a deployment knew when it took a snapshot of its stack's volumes. All copies of the snapshot have the same. */
+export const ReleaseSnapshot = Type.Object({
+  stack: Text,
+  /** The digest of the stack as the deployment found it. A rollback to that state can restore the snapshot. */
+  digest: Text,
+  /** The ids of the copies that were current. */
+  originals: TextList,
+  /** Tasks with a later version have started after the snapshot. */
+  sequence: Type.Number(),
+  /** The name of a service that could still serve, if there was one. */
+  servedBy: Type.Optional(Text),
+});
+export type ReleaseSnapshot = Static<typeof ReleaseSnapshot>;
+
 /** One volume of one engine. */
 export const VolumeCopy = Type.Object({
   /** It is stored on the disk, so it outlasts a change of the node's id, and of the copy's name. */
@@ -26,9 +40,9 @@ export const VolumeCopy = Type.Object({
   role: choice("current", "kept", "scratch"),
   origin: Type.Object({
     /** `found`: it was made by hand, or before its record. */
-    kind: choice("empty", "found", "archive", "backup", "restore", "recovery", "move"),
+    kind: choice("empty", "found", "archive", "backup", "restore", "recovery", "move", "release"),
     atMs: Type.Number(),
-    /** The id of the snapshot, or the host name of the original. */
+    /** The id of the snapshot, the host name of the original, or the number of the release that it precedes. */
     from: Type.Optional(Text),
     operationId: Type.Optional(Text),
   }),
@@ -43,6 +57,11 @@ export const VolumeCopy = Type.Object({
   replacedAtMs: Type.Optional(Type.Number()),
   /** When an operation made it current although a restored state still awaited nodes. Their copies do not replace it. */
   chosenAtMs: Type.Optional(Type.Number()),
+  /**
+   * It is the snapshot before a release, and no task has used it. Later snapshots displace it.
+   * A scratch copy with this field is being taken.
+   */
+  snapshot: Type.Optional(ReleaseSnapshot),
   /** The name that the leader gives it as soon as its node answers. */
   renameTo: Type.Optional(Text),
   /** The slots that a recovery was to bring back, and that have not run on this copy yet. */

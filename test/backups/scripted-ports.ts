@@ -109,6 +109,9 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
       const { [order.key]: _dropped, ...Replications } = this.described[node]?.Replications ?? {};
       this.described[node] = { ...this.described[node], Replications };
     }
+    if (order.kind === "snapshot")
+      for (const { from, to } of order.copies.filter((one) => !this.find(node, one.to.name)))
+        this.disks.push({ ...this.find(node, from.name)!, ...to });
     if (order.kind === "rename") {
       if (this.find(node, order.to)) throw new FailedPreconditionError("the name is taken");
       const copy = this.find(node, order.copy.name)!;

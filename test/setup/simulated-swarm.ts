@@ -52,7 +52,7 @@ export class SimulatedSwarm {
   static async start(
     agents: Pick<
       NonNullable<Parameters<typeof ApiFixture.start>[0]>,
-      "logStreams" | "tunnels"
+      "logStreams" | "tunnels" | "volumes"
     > = {},
   ): Promise<SimulatedSwarm> {
     const clock = new SleepingClock();

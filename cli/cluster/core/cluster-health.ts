@@ -69,6 +69,7 @@ export function nodeProblem({
 export function volumeLosses(nodeIds: readonly string[], all: readonly ClusterVolume[]): string[] {
   return all
     .filter(({ NodeID, Role }) => nodeIds.includes(NodeID) && Role !== "scratch")
+    .filter(({ IsSnapshot }) => IsSnapshot !== true)
     .map((copy) => {
       const { Hostname: host, Name, Key: key = Name, Role } = copy;
       const what = Role === "kept" ? `a kept copy of the volume ${key}` : `the volume ${Name}`;

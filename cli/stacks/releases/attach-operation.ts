@@ -1,7 +1,7 @@
 /** Follows an operation that another command has begun. A deployment ends with its release, as in `skep deploy`. */
 import type { Operation, OperationSummary } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
-import { migrationNote } from "../../../shared/model/release.js";
+import { dataNote } from "../../../shared/model/release.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { CommandStatusError, EXIT_FAILED } from "../../errors.js";
@@ -82,7 +82,7 @@ async function reportFailure(context: CommandContext, failed: Operation): Promis
     reportResult(context, undo);
     const result = isDeployment(undo) ? await presentRelease(client, undo.Subject) : undefined;
     if (result !== undefined) printLine(stdout, resultLine(result));
-    const note = result?.Release && migrationNote(result.Release);
+    const note = result?.Release && dataNote(result.Release);
     if (note !== undefined) printLine(stdout, note);
   } else if (isDeployment(failed) || failed.Kind === "watch") {
     printLine(

@@ -2,7 +2,7 @@
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { migrationNote, OUTSIDE_CAUSE_ADVICE } from "../../../shared/model/release.js";
+import { dataNote, OUTSIDE_CAUSE_ADVICE } from "../../../shared/model/release.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -118,7 +118,11 @@ async function followFailure(
   const releases = await unless("failed", findReleases(context.client, stack));
   const undoing = releases?.findLast(({ UndoOf }) => UndoOf !== undefined && UndoOf === number);
   const { Keeps: kept = [], RollbackOf: target } = undoing ?? {};
-  const notes = [undoing && migrationNote(undoing), OUTSIDE_CAUSE_ADVICE].filter(
+  const offer =
+    undoing?.OffersSnapshot === true && target !== undefined
+      ? `To restore the snapshot, and set aside what was written since, run: ${rollbackCommandLine(context, stack, target, { restoresData: true })}`
+      : undefined;
+  const notes = [undoing && dataNote(undoing), offer, OUTSIDE_CAUSE_ADVICE].filter(
     (note) => note !== undefined,
   );
   if (undo.State !== "succeeded") {

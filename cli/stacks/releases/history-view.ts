@@ -5,7 +5,7 @@ import type {
   Release,
   ShownRelease,
 } from "../../../shared/docker-api/release.js";
-import { migrationNote } from "../../../shared/model/release.js";
+import { dataNote } from "../../../shared/model/release.js";
 import { printable } from "../../../shared/printable-text.js";
 import { humanDuration } from "../../output/human.js";
 import { type ListView, renderTable } from "../../output/table.js";
@@ -52,7 +52,7 @@ export function releasePage(release: ShownRelease, releases: readonly Release[])
     ...(release.LastLines ?? []).map((line) => ["", line]),
     ["Undo of:", String(release.UndoOf ?? "")],
     ["Rollback to:", String(RollbackOf ?? "")],
-    ["Data:", migrationNote(undo ?? release) ?? ""],
+    ["Data:", dataNote(undo ?? release) ?? ""],
     ["By:", By ? `${authorOf(release)}, ${By.Role}, from ${By.Address}` : ""],
     ["Started:", release.StartedAt],
     ["Ended:", EndedAt ?? ""],

@@ -1,6 +1,11 @@
 /** Returns a stack to one of its releases. The managers have the specs, and the leader carries the rollback out. */
 import type { Operation } from "../../../shared/docker-api/operation.js";
-import type { Release, RollbackPlan, RollbackRequest } from "../../../shared/docker-api/release.js";
+import type {
+  OfferedSnapshot,
+  Release,
+  RollbackPlan,
+  RollbackRequest,
+} from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import {
   changesNothing,
@@ -9,6 +14,7 @@ import {
   rollbackLines,
   rollbackWarnings,
 } from "../../../shared/plan-text/rollback.js";
+import { humanDuration } from "../../output/human.js";
 import { clusterFlag } from "../../advice-watcher.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -30,7 +36,10 @@ interface Rollback {
   readonly to: number | undefined;
   readonly flags: Pick<DeployFlags, "quiet" | "show-values" | "timeout">;
   readonly allowsOutdatedVolumes: boolean;
+  readonly restoresData: boolean;
 }
+
+type Consents = Partial<Pick<Rollback, "allowsOutdatedVolumes" | "restoresData">>;
 
 /**
  * Builds the `skep rollback` command that a message advises. It selects the cluster as the current
@@ -40,16 +49,18 @@ export function rollbackCommandLine(
   { choice }: CommandContext,
   stack: string,
   to: number,
-  { allowsOutdatedVolumes = false }: Partial<Pick<Rollback, "allowsOutdatedVolumes">> = {},
+  { allowsOutdatedVolumes = false, restoresData = false }: Consents = {},
 ): string {
   const override = allowsOutdatedVolumes ? " --allow-outdated-volumes" : "";
-  return `skep${clusterFlag(choice)} rollback${override} -p ${stack} ${to}`;
+  const restore = restoresData ? " --restore-data" : "";
+  return `skep${clusterFlag(choice)} rollback${override}${restore} -p ${stack} ${to}`;
 }
 
-function requestOf({ allowsOutdatedVolumes, to }: Rollback): RollbackRequest {
+function requestOf({ allowsOutdatedVolumes, restoresData, to }: Rollback): RollbackRequest {
   return {
     ...(to !== undefined && { To: to }),
     ...(allowsOutdatedVolumes && { AllowOutdatedVolumes: true }),
+    ...(restoresData && { RestoreData: true }),
   };
 }
 
@@ -89,6 +100,9 @@ export async function planRollback(
   const { stderr, stdout } = context;
   const { flags, stack } = rollback;
   const plan = await requestPlan(context, { ...rollback, to });
+  // A manager of an earlier release ignores the request.
+  if (rollback.restoresData && plan.Snapshot?.IsRestored !== true)
+    throw new FailedPreconditionError("--restore-data needs a newer skepd on every manager");
   const { UndoOf: undone } = plan.Target;
   if (rollback.to === undefined && undone !== undefined && changesNothing(plan)) {
     printLine(
@@ -108,7 +122,25 @@ export async function planRollback(
     printLine(stdout, takenBackLine(present, context.clock.wallMs()));
   for (const line of rollbackInterruptions(plan)) printLine(stdout, line);
   printLine(stdout, rollbackDataNote(plan));
+  if (plan.Snapshot !== undefined)
+    printLine(stdout, describeSnapshot(context, rollback, plan.Target, plan.Snapshot));
   for (const warning of rollbackWarnings(plan)) printLine(stderr, `WARNING: ${warning}`);
+}
+
+function describeSnapshot(
+  context: CommandContext,
+  rollback: Rollback,
+  target: Release,
+  { IsRestored, Release: release, TakenAt, Volumes }: OfferedSnapshot,
+): string {
+  const age = humanDuration(context.clock.wallMs() - Date.parse(TakenAt)).toLowerCase();
+  const taken = `The snapshot of ${Volumes.join(", ")} was taken ${age} ago, before release ${release}.`;
+  if (IsRestored) return taken;
+  const command = rollbackCommandLine(context, rollback.stack, target.Number, {
+    ...rollback,
+    restoresData: true,
+  });
+  return `${taken} To restore it, and set aside what was written since, run: ${command}`;
 }
 
 /** @throws ClusterError */
@@ -127,11 +159,10 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
     throw new PartialFailureError(await describeFailedRollback(context, operation, to, rollback));
   }
   const services = await context.client.request("GET /services", ofStack(stack));
-  await report.deployed({
-    stack,
-    specs: services.map(({ Spec }) => Spec),
-    result: await lease.end(),
-  });
+  const result = await lease.end();
+  await report.deployed({ stack, specs: services.map(({ Spec }) => Spec), result });
+  if (result.IsStored && result.Release?.Data !== undefined)
+    printLine(context.stdout, result.Release.Data);
 }
 
 /** @returns the cause, and how to go on */
@@ -139,7 +170,7 @@ export async function describeFailedRollback(
   context: CommandContext,
   operation: Operation,
   to: number,
-  options?: Pick<Rollback, "allowsOutdatedVolumes">,
+  options?: Consents,
 ): Promise<string[]> {
   const { State, Subject: stack } = operation;
   const retry = `To try it again, run: ${rollbackCommandLine(context, stack, to, options)}`;

@@ -23,6 +23,7 @@ export function copyOrigin({ From = "", Kind }: NonNullable<ClusterVolume["Origi
     backup: "copied for a backup",
     restore: `restored from ${backup}`,
     recovery: `recovered from ${backup}`,
+    release: `snapshot before release ${From}`,
     move: `moved from ${From}`,
   }[Kind];
 }

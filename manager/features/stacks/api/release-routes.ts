@@ -118,7 +118,11 @@ export const releaseRoutes: readonly Route[] = [
     body: RollbackRequest,
     handle: async (request, context, reply) => {
       const stack = pathId(request);
-      const { AllowOutdatedVolumes: allowsOutdatedVolumes = false, To: to } = readJson(request);
+      const {
+        AllowOutdatedVolumes: allowsOutdatedVolumes = false,
+        RestoreData: restoresData = false,
+        To: to,
+      } = readJson(request);
       const targetIn = (view: StoreView): Release =>
         chooseTarget(historyOf(view, stack), {
           stack,
@@ -131,7 +135,13 @@ export const releaseRoutes: readonly Route[] = [
         return target;
       });
       const { features, random } = context;
-      const caller = { client: clientOf(request), features, random, allowsOutdatedVolumes };
+      const caller = {
+        client: clientOf(request),
+        features,
+        random,
+        allowsOutdatedVolumes,
+        restoresData,
+      };
       const runDry = dryRunnerOf(context);
       return await runDry(
         (input) => planRollback({ ...input, ...caller, target: targetIn(input.copyState()) }),

@@ -15,7 +15,7 @@ import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { FeatureRules } from "../../../api/feature-rules.js";
 import { SECRET, withCurrentFiles } from "../../../api/lookup/core/file-kind.js";
-import { findFile } from "../../../api/lookup/core/find-object.js";
+import { findFile, findService } from "../../../api/lookup/core/find-object.js";
 import { createNetwork } from "../../../api/networks/create-network.js";
 import { decodeRegistryAuth } from "../../../api/registries/stored-auth.js";
 import { checkFileSpec, planFileUpdate } from "../../../api/secrets/core/file-changes.js";
@@ -39,6 +39,7 @@ import { applyImageCheck } from "./image-check.js";
 import { completeWantedSpec } from "./plan/core/wanted-spec.js";
 import { kindOf } from "./rollback/core/restore-changes.js";
 import { restoreChanges } from "./rollback/restore-object.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;
@@ -98,6 +99,8 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
       const purpose = action.changesMode === true ? " to change its mode" : "";
       return [{ Text: `Removing service ${action.name}${purpose}` }];
     }
+    case "stop-services":
+      return action.names.map((name) => stopTasks(tx, name));
     case "deploy-service": {
       const present = tx.view.serviceByName(action.service.name);
       return notingCancelledMigration(tx, stack, present, () =>
@@ -105,6 +108,14 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
       );
     }
   }
+}
+
+/** The slots stay without tasks until the service gets another revision. */
+function stopTasks(tx: Transaction, name: string): LogLine {
+  const { id } = findService(tx.view, name);
+  for (const { desired, id: taskId } of tx.view.tasksOfService(id))
+    if (shouldRun(desired)) tx.apply({ kind: "want-task", taskId, desired: "shutdown" });
+  return { Text: `Stopping service ${name}` };
 }
 
 function deployService(tx: Transaction, actor: Actor, service: StagedService): LogLine[] {

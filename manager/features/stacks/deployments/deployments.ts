@@ -44,6 +44,9 @@ import type { StagedPlan } from "./core/stage.js";
 import { deriveStages } from "./dry-run.js";
 import { endDeploymentOperation } from "./end-deployment.js";
 import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
+import { newId } from "../../../../shared/model/ids.js";
+import { VOLUME_ACCESS } from "../../volumes/memory.js";
+import { abandonDataWork, writeData } from "./data/write-data.js";
 
 const KINDS = Object.keys(DEPLOYMENT_KINDS);
 
@@ -92,7 +95,15 @@ export class Deployments implements OperationKind<
     const plan = readPart(view, operation.Subject, "stages") as StagedPlan | undefined;
     const routes = (): RouteList =>
       showRoutes(view, this.#options.manager.memory.find(ROUTERS), atMs);
-    const input = { ...common, epoch, operation, plan, routes, state };
+    const input = {
+      ...common,
+      epoch,
+      operation,
+      plan,
+      routes,
+      state,
+      newId: () => newId(this.#options.random),
+    };
     const seen = observeStage(input, this.#seen.get(id));
     this.#seen.set(id, seen);
     return planDeploymentStep(input, seen);
@@ -117,6 +128,8 @@ export class Deployments implements OperationKind<
     } else if (action !== undefined) {
       log.push(...applyAction(tx, actor, action));
     }
+    if (writes.data !== undefined) log.push(...writeData(tx, actor, writes.data));
+    if (end !== undefined) abandonDataWork(tx, operation, state, end);
     updateOperation(tx, id, {
       operation: withProgress(operation, { log, rows }),
       deployment: state,
@@ -143,6 +156,11 @@ export class Deployments implements OperationKind<
         );
         return { probes: await Promise.all(probes) };
       }
+      case "snapshot":
+        await options.manager.memory
+          .get(VOLUME_ACCESS)
+          .carryOut(effect.nodeId, effect.order, { signal });
+        return {};
       case "last-lines":
         return { explained: await explainFailure(options, effect.failure, signal) };
     }

@@ -20,6 +20,7 @@ import type { StagedPlan } from "./core/stage.js";
 import { countWanted, planDeployment } from "./plan/deployment-plan.js";
 import type { RunDryRun } from "./plan/dry-runner.js";
 import { planRollback } from "./rollback/rollback-plan.js";
+import { restoreStages } from "./data/core/restore-data.js";
 
 interface DryRunOptions {
   readonly view: StoreView;
@@ -38,7 +39,7 @@ export async function deriveStages(
   const { Keeps: keeps = [], RollbackOf, UndoOf } = leaseOf(view, actor).facts.release;
   const target = releasesOf(view, stack).find((release) => release.Number === RollbackOf);
   if (target !== undefined) {
-    const { allowsOutdatedVolumes = false } = state;
+    const { allowsOutdatedVolumes = false, restoresData = false } = state;
     const specs = releasedSpecs(view, target);
     const rollBack = function* (input: ExplainContext): Steps<StagedPlan> {
       const plan = yield* planRollback({
@@ -48,12 +49,15 @@ export async function deriveStages(
         features,
         random,
         allowsOutdatedVolumes,
+        restoresData,
         keeps,
       });
       // No client has printed the plan of an undo.
       const warnings =
         UndoOf === undefined ? [] : [...plan.Warnings, ...moveWarnings(movesOfRollback(plan))];
-      return { ...stagesOfRollback(input.copyState(), specs, plan), warnings };
+      const present = input.copyState();
+      const first = restoreStages(present, plan, UndoOf);
+      return { ...stagesOfRollback(present, specs, plan, first), warnings };
     };
     return await runDry(rollBack, target.Files.length + target.Services.length, signal);
   }

@@ -14,6 +14,10 @@ import { oneOffSpec } from "../../one-off/core/one-off-spec.js";
 import { readWanted } from "../releases/deployment-parts.js";
 import { wantedService } from "./core/derive-stages.js";
 import type { ImageCheckAction } from "./core/stage.js";
+import type { WantedService } from "../../../../shared/docker-api/deployment.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { releasesOf } from "../../../store/records/core/read-releases.js";
+import { releasedSpecs } from "../releases/release-records.js";
 
 export function applyImageCheck(
   tx: Transaction,
@@ -24,13 +28,15 @@ export function applyImageCheck(
   switch (action.kind) {
     case "begin-image-check": {
       const { name, nodeId, service } = action;
-      const wanted = wantedService(readWanted(view, actor.stack), service);
+      const wanted = checkedService(view, actor.stack, service);
       const id = newId<ServiceId>(actor.random);
       const TaskTemplate = imageOnly(wanted.Spec.TaskTemplate ?? {}, nodeId);
       const request = { Name: name, Service: service, Stack: actor.stack, TaskTemplate };
       const spec = acceptSpec(oneOffSpec(view, id, request, undefined), actor);
       tx.apply(createChange(view, id, spec, { atMs }));
-      const auth = decodeRegistryAuth(wanted.RegistryAuth) ?? "";
+      const present = view.serviceByName(service);
+      const kept = present && view.registryCredential(present.id)?.auth;
+      const auth = decodeRegistryAuth(wanted.RegistryAuth) ?? kept ?? "";
       for (const change of planServiceCredential(view, id, { auth })) tx.apply(change);
       const facts = { epoch: epochOf(view), slot: `${service}.1`, renewals: 0 };
       createRecord(tx, { kind: "one-off", key: id, facts });
@@ -44,6 +50,18 @@ export function applyImageCheck(
     case "end-image-check":
       for (const serviceId of action.ids) tx.apply({ kind: "remove-service", serviceId });
   }
+}
+
+/** The service as the deployment wants it, or as the target of the rollback has it. */
+function checkedService(
+  view: StoreView,
+  stack: string,
+  name: string,
+): Pick<WantedService, "RegistryAuth" | "Spec"> {
+  const { RollbackOf } = findRecord(view, "deployment", stack)?.facts.release ?? {};
+  const target = releasesOf(view, stack).find((release) => release.Number === RollbackOf);
+  if (target === undefined) return wantedService(readWanted(view, stack), name);
+  return { Spec: releasedSpecs(view, target).find(({ Name }) => Name === name) ?? {} };
 }
 
 /**

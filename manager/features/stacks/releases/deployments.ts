@@ -235,7 +235,10 @@ export function endLease(
     };
     const content = stackContent(tx.view, stack);
     const { digest } = content;
-    if (digest !== facts.digest || addsToHistory(historyOf(tx.view, stack), { release, digest }))
+    // A rollback that has restored only the data is a release too.
+    const hasChanged =
+      digest !== facts.digest || (release.Data !== undefined && release.UndoOf === undefined);
+    if (hasChanged || addsToHistory(historyOf(tx.view, stack), { release, digest }))
       storeRelease(tx, { id: facts.id, release, formerDigest: facts.digest }, content);
     else if (release.RollbackOf === undefined) acknowledgeUndo(tx, stack);
   }

@@ -55,6 +55,7 @@ export function startDeployment(
     timeoutMs,
     undo: goesBack(release) || wanted?.Detach === true ? "never" : undo,
     allowsOutdatedVolumes: rollback?.AllowOutdatedVolumes === true,
+    ...(rollback?.RestoreData === true && { restoresData: true }),
     stage: 0,
     deployed: [],
   };

@@ -29,6 +29,7 @@ import { placeOfTask } from "./place-of-task.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
+import { isHeldByDeployment } from "./held-starts.js";
 
 export interface CommandContext {
   readonly serviceId: ServiceId;
@@ -231,7 +232,7 @@ function create(
       updatedAtMs: atMs,
       serviceId,
       revision: task.revision,
-      desired: task.desired,
+      desired: isHeldByDeployment(view, view.service(serviceId)) ? "ready" : task.desired,
       status: initialStatus(view, serviceId, task.revision, atMs),
       ...placementOf(view, { serviceId, atMs }, task),
       ...(task.replaces !== undefined && { replaces: task.replaces }),

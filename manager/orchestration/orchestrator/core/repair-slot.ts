@@ -31,6 +31,7 @@ import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
+import { isHeldByDeployment } from "./held-starts.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -47,6 +48,8 @@ export const NO_REPAIR: Repair = { actions: [] };
 const PEER_WAIT_MS = 100;
 /** A job that waits for another service's update polls for the same reason. */
 const DEPENDENCY_WAIT_MS = 1_000;
+/** A task that its deployment holds polls more often, because its service is down meanwhile. */
+const DEPLOYMENT_WAIT_MS = 100;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -281,6 +284,8 @@ function startOrWait(task: Task, slot: Slot, context: ServiceContext): Repair {
     remainingStopMs(task, slot, context),
   );
   if (remainingMs > 0) return { actions: [], wakeInMs: remainingMs };
+  if (isHeldByDeployment(context.view, context.service))
+    return { actions: [], wakeInMs: DEPLOYMENT_WAIT_MS };
   if (awaitsDependency(context.view, context.service))
     return { actions: [], wakeInMs: DEPENDENCY_WAIT_MS };
   return { actions: [{ kind: "start-task", taskId: task.id, goal: context.goal }] };

@@ -12,7 +12,7 @@ import { neverRestarts } from "../../../../orchestration/orchestrator/core/resta
 import { isRollback } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { runsOnce } from "../../releases/core/migrations.js";
-import { RECOVERY_MS } from "../../releases/watch/core/disturbances.js";
+import { RECOVERY_MS, volumeDisturbance } from "../../releases/watch/core/disturbances.js";
 import { isScaledToZero } from "../../releases/watch/core/watched-services.js";
 import {
   type DeploymentStep,
@@ -160,15 +160,29 @@ function hasFailedByItself(input: StageInput, service: Service): boolean {
 }
 
 function lostDependency(
-  { operation, state, view }: StageInput,
+  { operation, plan, state, view }: StageInput,
   dependencies: readonly Service[],
   sinceMs: number,
 ): Excuse | undefined {
   for (const dependency of dependencies) {
-    const host = disturbingHost(view, dependency, Math.max(sinceMs, state.retriedAtMs ?? 0));
-    if (host === undefined) continue;
+    const fromMs = Math.max(sinceMs, state.retriedAtMs ?? 0);
+    const host = disturbingHost(view, dependency, fromMs);
     const name = shortName(operation.Subject, serviceName(dependency.frame));
-    return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
+    if (host !== undefined)
+      return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
+    // The moves of the deployment itself precede the services that depend on their volumes.
+    const isMoved = plan.volumeMoves?.some(({ Services }) =>
+      Services.includes(serviceName(dependency.frame)),
+    );
+    const stop =
+      isMoved === true || state.reverts !== undefined
+        ? undefined
+        : volumeDisturbance(view, dependency);
+    if (stop !== undefined && stop.endedAtMs > fromMs)
+      return {
+        reason: `${name} was stopped for an operation on its volumes`,
+        awaits: [dependency],
+      };
   }
   return undefined;
 }

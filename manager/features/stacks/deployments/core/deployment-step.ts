@@ -1,7 +1,11 @@
 /** The input of the deployments' planner, and the steps that it returns. */
 import { SECOND_MS } from "../../../../../shared/core/time.js";
-import type { Operation, OperationRow } from "../../../../../shared/docker-api/operation.js";
-import type { DeploymentEnd } from "../../../../../shared/docker-api/release.js";
+import type {
+  LogLine,
+  Operation,
+  OperationRow,
+} from "../../../../../shared/docker-api/operation.js";
+import type { DeploymentEnd, Release } from "../../../../../shared/docker-api/release.js";
 import type {
   RouteList,
   RouteProbe,
@@ -20,7 +24,11 @@ import {
   waitUpTo,
 } from "../../../../leader/operations/core/step.js";
 import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
-import type { Action, StagedPlan } from "./stage.js";
+import type { Action, StagedPlan, StagedService } from "./stage.js";
+import type { NodeId } from "../../../../../shared/model/ids.js";
+import type { SnapshotOrder } from "../../../../../shared/model/standby/standby-orders.js";
+import type { Volume } from "../../../../../shared/records/volume.js";
+import type { Move, VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 
 /** A waiting planner polls, because the reports of routers and the silence of a node cause no event in the store. */
 const POLL_MS = 100;
@@ -34,10 +42,23 @@ export type DeploymentStep = Step<DeploymentWrites, DeploymentEffect>;
 export interface DeploymentWrites extends Progress {
   readonly plan?: StagedPlan;
   readonly action?: Action;
+  readonly data?: DataWrites;
   readonly state?: Partial<DeploymentState>;
   /** The fault of a host is over, and the stage is observed anew. */
   readonly retries?: true;
   readonly end?: DeploymentEnding;
+}
+
+/** The writes that concern the stack's volumes. */
+export interface DataWrites {
+  /** These services are written before their turn, because their volumes move now. */
+  readonly sharers?: readonly StagedService[];
+  /** A move that may commit, now that the specs are written. */
+  readonly releasedMove?: Move;
+  readonly begun?: VolumeOperation;
+  readonly volumes?: readonly Volume[];
+  /** What the running rollback has done with the data. */
+  readonly release?: Pick<Release, "Data" | "Migrations" | "OffersSnapshot">;
 }
 
 export interface DeploymentEnding {
@@ -50,6 +71,7 @@ export interface DeploymentEnding {
 export type DeploymentEffect =
   | { readonly kind: "dry-run" }
   | { readonly kind: "probe"; readonly url: string; readonly routers: readonly RouterStatus[] }
+  | { readonly kind: "snapshot"; readonly nodeId: NodeId; readonly order: SnapshotOrder }
   | { readonly kind: "last-lines"; readonly failure: DeploymentFailure };
 
 export type RouterProbe = RouteProbe & { readonly host: string };
@@ -82,6 +104,7 @@ export interface DeploymentInput extends PlanningInput<DeploymentAnswer> {
   /** The plan is undefined until the dry run has ended. */
   readonly plan: StagedPlan | undefined;
   readonly routes: () => RouteList;
+  readonly newId: () => string;
 }
 
 export interface StageInput extends DeploymentInput {
@@ -99,7 +122,7 @@ export function nextStage(
     name: `stage ${state.stage}`,
     rows: serviceRows(operation),
     ...writes,
-    state: { stage: state.stage + 1, deployed: [] },
+    state: { ...writes.state, stage: state.stage + 1, deployed: [] },
   };
 }
 
@@ -119,6 +142,25 @@ export function waitAtMost(
 /** Fails the deployment in a way that an undo would not repair. */
 export function failAndKeep(message: string, reasonToKeep: string): DeploymentStep {
   return { kind: "change", state: { failure: { message, services: [], reasonToKeep } } };
+}
+
+export function warning(text: string): LogLine {
+  return { Text: `WARNING: ${text}`, IsWarning: true };
+}
+
+/** Waits, and always shows what another operation does meanwhile. */
+export function waitForOperation(
+  input: StageInput,
+  what: string,
+  { progress, step }: VolumeOperation,
+): DeploymentStep {
+  const row = {
+    Name: WAITING_ROW,
+    Text: `${what}: ${step}`,
+    ...(progress && { Progress: { Bytes: progress.bytes, TotalBytes: progress.totalBytes } }),
+  };
+  const rowsChange = showRows(input, [...serviceRows(input.operation), row]);
+  return rowsChange ?? { kind: "wait", name: what, wakeInMs: POLL_MS };
 }
 
 /** @param reason completes "waiting: " */

@@ -28,10 +28,12 @@ import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../../../shared/rollout/core/dependency.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
-import { imageCheckStages } from "./image-check.js";
+import { imageChecksOfMoves, imageCheckStages } from "./image-check.js";
 import { canServe, strandedServices } from "./lost-hosts.js";
 import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
+import { conversionStages } from "../data/core/conversions.js";
+import { snapshotTime } from "../data/core/take-snapshot.js";
 
 /** The changes of a deployment or of a rollback, in a form that both share. */
 interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Remove"> {
@@ -67,12 +69,14 @@ export function stagesOfDeployment(
     ),
     ...plan.Configs.flatMap((step) => rotations("config", step)),
   ];
-  const services = plan.Services.map((step) =>
-    stagedService(view, wantedService(wanted, step.Plan.Name), step),
-  );
+  const services = plan.Services.map((step) => ({
+    ...stagedService(view, wantedService(wanted, step.Plan.Name), step),
+    ...snapshotTime(plan, step),
+  }));
   const rotated = plan.Secrets.filter(({ Do }) => Do === "rotate").map(({ Name }) => Name);
   const stages: Stage[] = [
     ...(isDetached ? [] : imageCheckStages(view, plan)),
+    ...imageChecksOfMoves(plan.VolumeMoves, specs),
     ...changeStages({
       ...plan,
       RemovesFirst: !hasSwitch(plan),
@@ -84,16 +88,20 @@ export function stagesOfDeployment(
       ),
     }),
     { kind: "remove-unused-files" },
-    ...(isDetached ? [] : checkStages(specs)),
+    ...(isDetached ? [] : [...conversionStages(view, specs), ...checkStages(specs)]),
   ];
-  return { stages, moves: plan.RouteMoves, isDetached };
+  return { stages, moves: plan.RouteMoves, volumeMoves: plan.VolumeMoves ?? [], isDetached };
 }
 
-/** @param specs the specs of the target */
+/**
+ * @param specs the specs of the target
+ * @param first the stages that precede all changes of services
+ */
 export function stagesOfRollback(
   view: StoreView,
   specs: readonly ServiceSpec[],
   plan: RollbackPlan,
+  first: readonly Stage[],
 ): StagedPlan {
   const stranded = strandedServices(view, plan);
   const all = plan.Services.filter(({ Name }) => !stranded.has(Name)).map((step) =>
@@ -117,6 +125,8 @@ export function stagesOfRollback(
   }));
   const restored = plan.Files.filter(({ Kind }) => Kind === "secret").map(({ Name }) => Name);
   const stages: Stage[] = [
+    ...imageChecksOfMoves(plan.VolumeMoves, specs),
+    ...first,
     ...changeStages({
       ...plan,
       ...movesOfRollback(plan),
@@ -128,7 +138,7 @@ export function stagesOfRollback(
     { kind: "roll-out", services: last.map((service) => ({ ...service, dependencies: [] })) },
     ...checkStages(specs.filter((spec) => !isDown(serviceName(spec)))),
   ];
-  return { stages, moves: plan.RouteMoves, isDetached: false };
+  return { stages, moves: plan.RouteMoves, volumeMoves: plan.VolumeMoves ?? [], isDetached: false };
 }
 
 export function wantedService({ Services }: WantedRelease, name: string): WantedService {

@@ -1,5 +1,6 @@
 /**
  * A service that is created after the removal of its predecessor has no old task that could wait for it.
+ * Neither has a service that stops while its volumes move or are restored.
  * Before any change, a one-off task with its image is therefore prepared on each of its nodes, and never started.
  * If the deployment ends meanwhile, the end of the lease removes those tasks.
  */
@@ -24,6 +25,8 @@ import {
   waitFor,
 } from "./deployment-step.js";
 import type { ImageCheck, Stage } from "./stage.js";
+import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
+import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 
 const RENEWAL_MS = ONE_OFF_LEASE.durationMs / 3;
 /** This many nodes fetch an image at the same time, which also bounds the command that ends their checks. */
@@ -37,13 +40,28 @@ interface NodeCheck {
 }
 
 export function imageCheckStages(view: StoreView, plan: DeploymentPlan): Stage[] {
+  return createdAfterRemoval(view, plan).flatMap((created) =>
+    imageChecks(created.Name, nodesOf(created)),
+  );
+}
+
+/** @param specs the specs that the stack gets */
+export function imageChecksOfMoves(
+  moves: readonly VolumeMove[] | undefined,
+  specs: readonly ServiceSpec[],
+): Stage[] {
+  return (moves ?? []).flatMap(({ Services, ToNodeID }) =>
+    Services.filter((name) => specs.some(({ Name }) => Name === name)).flatMap((name) =>
+      imageChecks(name, [ToNodeID]),
+    ),
+  );
+}
+
+export function imageChecks(service: string, nodeIds: readonly string[]): Stage[] {
   const stages: Stage[] = [];
-  for (const created of createdAfterRemoval(view, plan)) {
-    const nodeIds = nodesOf(created);
-    for (let start = 0; start < nodeIds.length; start += NODES_AT_ONCE) {
-      const [nodeId = "", ...otherNodeIds] = nodeIds.slice(start, start + NODES_AT_ONCE);
-      stages.push({ kind: "check-image", service: created.Name, nodeId, otherNodeIds });
-    }
+  for (let start = 0; start < nodeIds.length; start += NODES_AT_ONCE) {
+    const [nodeId = "", ...otherNodeIds] = nodeIds.slice(start, start + NODES_AT_ONCE);
+    stages.push({ kind: "check-image", service, nodeId, otherNodeIds });
   }
   return stages;
 }

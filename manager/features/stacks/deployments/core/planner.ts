@@ -25,6 +25,9 @@ import { deploy, halfReplacedService, planRollout } from "./roll-out.js";
 import { planRouteStage, unfinishedSwitch } from "./route-stages.js";
 import { stagedServices } from "./stage.js";
 import { unusedFiles } from "./unused-files.js";
+import { planConversions } from "../data/core/conversions.js";
+import { checkMoves } from "../data/core/move-volumes.js";
+import { planRestore } from "../data/core/restore-data.js";
 
 /** The names of the steps that remove unused files begin with this. Their failure fails no deployment, and the next deployment tries again. */
 const CLEAN_UP = "clean up";
@@ -73,11 +76,15 @@ function advance(input: StageInput): DeploymentStep {
   for (const [name, { error }] of results)
     if (error?.isRefusal === true && !name.startsWith(CLEAN_UP)) fail(error.message);
   const stage = plan.stages[state.stage];
+  checkMoves(input);
+  if (stage === undefined && state.lateFailure !== undefined) fail(state.lateFailure);
   if (stage === undefined) return end({ outcome: plan.isDetached ? "detached" : "succeeded" });
   // A service whose mode changes is created again even after a cancellation, so that it does not stay deleted.
   const removed = halfReplacedService(input, stage);
   if (removed !== undefined) return deploy(input, removed);
-  if (operation.IsCancelled === true)
+  // Neither does a cancellation leave services down that were stopped for a restore.
+  const hasStopped = state.stopped?.some((name) => view.serviceByName(name) !== undefined) === true;
+  if (operation.IsCancelled === true && !hasStopped)
     return endEarly(input, { outcome: "interrupted", message: describeCancellation(input) });
   if (state.hostFault !== undefined)
     return planSecondTry(input, state.hostFault, stagedServices([stage]));
@@ -98,6 +105,10 @@ function advance(input: StageInput): DeploymentStep {
       return planImageCheck(input, stage);
     case "roll-out":
       return planRollout(input, stage.services);
+    case "restore-data":
+      return planRestore(input, stage);
+    case "await-conversions":
+      return planConversions(input, stage.added);
     case "remove-unused-files":
       return removeUnusedFiles(input);
     default:

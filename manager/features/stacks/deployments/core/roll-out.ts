@@ -2,7 +2,10 @@
 import { goDuration, NS_PER_MS, SECOND_MS } from "../../../../../shared/core/time.js";
 import type { OperationRow } from "../../../../../shared/docker-api/operation.js";
 import { shortName } from "../../../../../shared/model/stack.js";
-import type { DeploymentFailure } from "../../../../../shared/records/deployment.js";
+import type {
+  DeploymentFailure,
+  DeploymentState,
+} from "../../../../../shared/records/deployment.js";
 import { nextStep, type RolloutStep } from "../../../../../shared/rollout/core/next-step.js";
 import type { ProgressRow } from "../../../../../shared/rollout/core/rows.js";
 import { planServiceFailure } from "./blame.js";
@@ -18,6 +21,8 @@ import {
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
 import { failedOutages } from "./outages.js";
 import { changedServices, type Stage, type StagedService } from "./stage.js";
+import { withVolumes } from "../data/core/move-volumes.js";
+import { isSnapshotDue, planAroundSnapshot } from "../data/core/take-snapshot.js";
 
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
   const { operation, plan, seen, state } = input;
@@ -26,8 +31,8 @@ export function planRollout(input: StageInput, services: readonly StagedService[
     return service === undefined ? nextStage(input) : deploy(input, service);
   }
   const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
-  const [next] = step.next;
-  if (next !== undefined) return deploy(input, next);
+  const begun = planNext(input, step.next);
+  if (begun !== undefined) return begun;
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
   if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
@@ -41,6 +46,13 @@ export function planRollout(input: StageInput, services: readonly StagedService[
     return planFailure(input, failureOf(down, failed, last), rowsOf(down, last.rows));
   }
   return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
+}
+
+/** @returns undefined if none of the services whose turn has come can be deployed now */
+function planNext(input: StageInput, next: readonly StagedService[]): DeploymentStep | undefined {
+  const [first] = next;
+  if (isSnapshotDue(input)) return planAroundSnapshot(input, next, deploy);
+  return first && deploy(input, first);
 }
 
 function planFailure(
@@ -63,17 +75,19 @@ export function halfReplacedService(
   );
 }
 
-export function deploy(input: StageInput, service: StagedService): DeploymentStep {
+export function deploy(input: StageInput, staged: StagedService): DeploymentStep {
   const { view } = input;
+  const service = asDue(input, staged);
   const { name, replaces, write } = service;
   const waiting = write === "keep" ? undefined : untilMigrated(input, name);
   if (waiting !== undefined) return waiting;
-  const step: DeploymentStep = {
+  const step = {
     kind: "change",
     name: `deploy ${name}`,
     action: { kind: "deploy-service", service },
-  };
-  if (replaces === undefined) return step;
+    state: withoutWaiting(input, name),
+  } as const;
+  if (replaces === undefined) return withVolumes(input, service, step);
   if (view.serviceByName(name)?.id === replaces)
     return {
       kind: "change",
@@ -82,6 +96,25 @@ export function deploy(input: StageInput, service: StagedService): DeploymentSte
     };
   // The old tasks would otherwise share their volumes with the new ones.
   return untilStopped(input, liveTasksOf(view, replaces), `the removed tasks of ${name}`) ?? step;
+}
+
+function withoutWaiting(
+  { state: { held, stopped } }: StageInput,
+  name: string,
+): Partial<DeploymentState> {
+  return {
+    ...(held && { held: held.filter((other) => other !== name) }),
+    ...(stopped && { stopped: stopped.filter((other) => other !== name) }),
+  };
+}
+
+/** A service whose volumes have moved may have its spec already, and one that was stopped needs new tasks in any case. */
+function asDue({ state }: StageInput, service: StagedService): StagedService {
+  const { held = [], stopped = [] } = state;
+  if (held.includes(service.name)) return { ...service, write: "keep" };
+  return stopped.includes(service.name)
+    ? { ...service, write: "restore", isForced: true }
+    : service;
 }
 
 /**

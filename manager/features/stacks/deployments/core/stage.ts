@@ -7,10 +7,12 @@ import type { NetworkCreateRequest } from "../../../../../shared/docker-api/netw
 import type { RouteMove, RouteSwitch } from "../../../../../shared/docker-api/routes.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Dependent } from "../../../../../shared/rollout/core/dependency.js";
+import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
 
 export interface StagedPlan {
   readonly stages: readonly Stage[];
   readonly moves: readonly RouteMove[];
+  readonly volumeMoves?: readonly VolumeMove[];
   readonly isDetached: boolean;
   readonly warnings?: readonly string[];
 }
@@ -23,7 +25,25 @@ export type Stage =
   | { readonly kind: "await-writers"; readonly sources: readonly string[] }
   | ({ readonly kind: "check-image" } & ImageCheck)
   | RouteStage
+  | RestoreStage
+  /** Waits until the volumes with a standby are in their pools. `added` has the sources that get their standby now. */
+  | { readonly kind: "await-conversions"; readonly added: readonly string[] }
   | { readonly kind: "remove-unused-files" };
+
+/** Returns the stack's volumes to the snapshot before a release. */
+export interface RestoreStage {
+  readonly kind: "restore-data";
+  /** The number of that release. */
+  readonly release: number;
+  /** The id of each volume's copy. The list is empty if an undo has no snapshot. */
+  readonly copies: readonly { readonly key: string; readonly id: string }[];
+  /** An undo restores the snapshot only if nothing may have served since. */
+  readonly isUndo: boolean;
+  /** The names of the services that the rollback changes or removes. Their newer version must not run on the restored data. */
+  readonly services: readonly string[];
+  /** The names of the migrations whose work the restore takes back. */
+  readonly migrations: readonly string[];
+}
 
 /** A check that nodes can get the image of a wanted service. A leader of release 0.5.0 checks only `nodeId`. */
 export interface ImageCheck {
@@ -69,6 +89,7 @@ export type Action =
       readonly name: string;
       readonly changesMode?: boolean;
     }
+  | { readonly kind: "stop-services"; readonly names: readonly string[] }
   | { readonly kind: "deploy-service"; readonly service: StagedService };
 
 /** A service in a stage. All its names have the stack's prefix. */
@@ -84,6 +105,8 @@ export interface StagedService extends Dependent {
   /** The task template changes, so the new revision records the Git commit. */
   readonly createsRevision?: boolean;
   readonly isLongRunning?: boolean;
+  /** When the release's snapshot is due at the latest. `before-start`: the old tasks stop first, so it can wait for that. */
+  readonly snapshot?: "before-write" | "before-start";
 }
 
 export function stagedServices(stages: readonly Stage[]): StagedService[] {

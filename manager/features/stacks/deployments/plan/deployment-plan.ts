@@ -28,9 +28,10 @@ import { prunedVolumeWarnings } from "../../../volumes/warnings/core/anonymous-v
 import { stackContent } from "../../releases/core/stack-content.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
-import { completeWantedSpec, serviceInOtherMode } from "./core/wanted-spec.js";
+import { completeWantedSpec, createsTasks, serviceInOtherMode } from "./core/wanted-spec.js";
 import type { DryRunInput } from "./stack-dry-run.js";
 import { planStackChanges } from "./stack-plan.js";
+import { pooledVolumes } from "../data/core/snapshots.js";
 
 const REFUSALS: readonly ErrorCode[] = [
   "already-exists",
@@ -75,9 +76,12 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
     MoveInterruption: interruption,
   });
   if (wanted.Detach !== true) checkSuccessors(view, plan);
+  const startsTasks = wanted.Detach !== true && plan.Services.some(createsTasks);
+  const saved = startsTasks ? pooledVolumes(view, stack).map(({ key }) => key) : [];
   return {
     ...plan,
     GainedSources: gainedSources(change),
+    ...(saved.length > 0 && { SnapshotVolumes: saved }),
     Warnings: [
       ...plan.Warnings,
       ...input.features.flatMap((feature) =>
@@ -171,19 +175,23 @@ function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & Stack
     .filter((id) => id !== undefined);
   const wasGenerated = (name = ""): boolean =>
     GeneratedSecrets.includes(name) && view.secretByName(name) !== undefined;
-  const plan = yield* planStackChanges(input, {
-    Remove: hasSwitch(order) ? replaced : [...unused, ...replaced],
-    RouteMoves: [...order.RouteMoves],
-    Networks,
-    Secrets: Secrets.filter(({ Spec }) => !wasGenerated(Spec?.Name)),
-    Configs,
-    Services: services.map(({ DependsOn, RegistryAuth: auth, Spec }) => ({
-      Spec: completeWantedSpec(view, Spec),
-      RestartWith: DependsOn.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
-      LosesLogin: serviceInOtherMode(view, Spec) !== undefined && !decodeRegistryAuth(auth),
-    })),
-    RemoveLast: hasSwitch(order) ? unused : [],
-  });
+  const plan = yield* planStackChanges(
+    input,
+    {
+      Remove: hasSwitch(order) ? replaced : [...unused, ...replaced],
+      RouteMoves: [...order.RouteMoves],
+      Networks,
+      Secrets: Secrets.filter(({ Spec }) => !wasGenerated(Spec?.Name)),
+      Configs,
+      Services: services.map(({ DependsOn, RegistryAuth: auth, Spec }) => ({
+        Spec: completeWantedSpec(view, Spec),
+        RestartWith: DependsOn.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
+        LosesLogin: serviceInOtherMode(view, Spec) !== undefined && !decodeRegistryAuth(auth),
+      })),
+      RemoveLast: hasSwitch(order) ? unused : [],
+    },
+    { takesVolumes: input.wanted.Detach !== true },
+  );
   return { ...plan, ...order };
 }
 

@@ -6,7 +6,7 @@ import { mapInSteps, type Steps } from "../../../../../shared/core/steps.js";
 import { findDifferences } from "../../../../../shared/differences.js";
 import type { ServicePlan } from "../../../../../shared/docker-api/plan-and-explain.js";
 import type { RouteMove } from "../../../../../shared/docker-api/routes.js";
-import type { Difference } from "../../../../../shared/docker-api/stack-plan.js";
+import type { Difference, VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
 import { assert } from "../../../../../shared/errors/assert.js";
 import { ClusterError } from "../../../../../shared/errors/cluster-error.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
@@ -40,6 +40,8 @@ import { switchRoutes } from "../../../routes/route-owners.js";
 import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
+import { simulateMove } from "./core/volume-moves.js";
+import { takeVolumesAlong, type TakenVolumes } from "./take-volumes-along.js";
 
 export interface DryRunInput extends ExplainContext {
   readonly client: ApiClient;
@@ -82,6 +84,8 @@ export interface StackChanges {
   readonly objects: readonly ObjectChange[];
   readonly services: readonly ServiceChange[];
   readonly removeLast: readonly Service[];
+  /** Volumes follow the services whose constraints exclude their node. */
+  readonly takesVolumes: boolean;
   /** The ids of the secrets and configs whose data the managers do not have yet. */
   readonly unread?: ReadonlySet<string>;
   /** Whether this effect restarts the services that follow the changed service. */
@@ -119,6 +123,7 @@ export interface StackOutcome {
   readonly services: readonly ServiceOutcome[];
   /** The errors of refused changes, by the kind and the name of their object. */
   readonly refusals: ReadonlyMap<string, ClusterError>;
+  readonly volumeMoves: readonly VolumeMove[];
   /** The warnings about the stack as a whole. */
   readonly warnings: readonly string[];
 }
@@ -136,6 +141,7 @@ class StackDryRun {
   readonly #refusals = new Map<string, ClusterError>();
   /** The names of the services whose followers are restarted. */
   readonly #restarted = new Set<string>();
+  #taken: TakenVolumes = { moves: [], refusals: new Map() };
 
   constructor(input: DryRunInput, changes: StackChanges) {
     const head = input.copyState();
@@ -159,6 +165,7 @@ class StackDryRun {
     yield* mapInSteps(objects, (change) =>
       this.#apply(this.#check(change.object, (state) => change.plan(state)) ?? []),
     );
+    if (this.#changes.takesVolumes) this.#takeVolumesAlong();
     yield* mapInSteps(services, (change) => this.#changeService(change, { isPostponed: false }));
     // A service may need a port that a later service has given up meanwhile.
     const refused = services.filter(({ name }) => this.#refusals.has(`service ${name}`)).reverse();
@@ -170,7 +177,22 @@ class StackDryRun {
       ...policyWarnings(view, before),
       ...nameWarnings(view, names, lookups),
     ];
-    return { view, services: this.#outcomes, refusals: this.#refusals, warnings };
+    const volumeMoves = this.#taken.moves;
+    return { view, services: this.#outcomes, refusals: this.#refusals, volumeMoves, warnings };
+  }
+
+  #takeVolumesAlong(): void {
+    const view = this.#head;
+    const { atMs } = this.#simulation.time;
+    const services = this.#changes.services
+      .filter(({ replaces }) => replaces === undefined)
+      .map((change) => ({
+        name: change.name,
+        plan: () => change.plan({ view, atMs, isForced: false }),
+      }));
+    this.#taken = takeVolumesAlong(view, services, { atMs, client: this.#input.client });
+    for (const move of this.#taken.moves)
+      this.#simulation.update(({ apply }) => simulateMove(view, apply, move));
   }
 
   #remove({ frame, id: serviceId }: Service): void {
@@ -202,7 +224,11 @@ class StackDryRun {
     const before = view.serviceByName(name);
     const follows = restartsWith.some((other) => this.#restarted.has(other));
     const isForced = before !== undefined && (follows || hasFailedForGood(view, before));
-    const accepted = this.#check(`service ${name}`, (state) => wanted.plan({ ...state, isForced }));
+    const accepted = this.#check(`service ${name}`, (state) => {
+      const refusal = this.#taken.refusals.get(name);
+      if (refusal !== undefined) throw refusal;
+      return wanted.plan({ ...state, isForced });
+    });
     if (accepted === undefined) return;
     const [change] = accepted;
     const effect = change && this.#simulate(change, before);

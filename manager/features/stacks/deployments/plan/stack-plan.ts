@@ -67,9 +67,14 @@ import {
   type ServiceEffect,
   type ServiceOutcome,
 } from "./stack-dry-run.js";
+import type { DeploymentPlan } from "../../../../../shared/docker-api/deployment.js";
 
 /** @throws ClusterError the error of the first change that is refused, with its object's name */
-export function* planStackChanges(input: DryRunInput, request: StackPlanRequest): Steps<StackPlan> {
+export function* planStackChanges(
+  input: DryRunInput,
+  request: StackPlanRequest,
+  { takesVolumes = false } = {},
+): Steps<StackPlan & Pick<DeploymentPlan, "VolumeMoves">> {
   const {
     Configs = [],
     Networks = [],
@@ -84,7 +89,7 @@ export function* planStackChanges(input: DryRunInput, request: StackPlanRequest)
   const files = fileChanges(input, request);
   const removeFirst = yield* mapInSteps(Remove, (id) => findService(view, id));
   const removedNames = new Set(removeFirst.map(({ frame }) => serviceName(frame)));
-  const { services, warnings } = yield* dryRunStack(input, {
+  const { services, volumeMoves, warnings } = yield* dryRunStack(input, {
     stack: Services[0]?.Spec?.Labels?.[STACK_LABEL] ?? "",
     removeFirst,
     moves: request.RouteMoves ?? [],
@@ -93,6 +98,7 @@ export function* planStackChanges(input: DryRunInput, request: StackPlanRequest)
       serviceChange(input, Spec, RestartWith),
     ),
     removeLast: yield* mapInSteps(RemoveLast, (id) => findService(view, id)),
+    takesVolumes,
     unread: files.unread,
     // A service whose mode changes is removed, and created again.
     restartsFollowers: (effect) => removedNames.has(effect.plan.Name) || replacesTasks(effect),
@@ -104,6 +110,7 @@ export function* planStackChanges(input: DryRunInput, request: StackPlanRequest)
     Secrets: files.steps.secret,
     Configs: files.steps.config,
     Services: services.map(stepOf),
+    ...(volumeMoves.length > 0 && { VolumeMoves: volumeMoves }),
     ...(services.map(effectOf).some(lacksRepository) && { LacksRepository: true }),
     Warnings: [
       ...warningsOf(services.map(effectOf)),

@@ -60,10 +60,12 @@ import { keptVolumeConflicts, lostRouteWarnings } from "./core/kept-services.js"
 import { keptCommandWarnings, specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
 import { aroundSwitch, type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
+import { offerSnapshot } from "../data/offer-snapshot.js";
 
 interface RollbackInput extends DryRunInput {
   readonly target: Release;
   readonly allowsOutdatedVolumes: boolean;
+  readonly restoresData?: boolean;
   /** The names of the services that stay exactly as they are. Pass the same to `specsToRestore`. */
   readonly keeps?: readonly string[];
 }
@@ -128,6 +130,8 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
     Jobs: rollback.jobs,
     Migrations: migrationsSince(view, target, present),
     Passwords: passwords,
+    ...(attempt.volumeMoves.length > 0 && { VolumeMoves: attempt.volumeMoves }),
+    ...offerSnapshot(view, input),
     Warnings: [
       ...outdated,
       ...attempt.warnings,
@@ -196,6 +200,7 @@ function* tryOrder(
       serviceChange(rollback, specs.get(name) ?? {}, needed),
     ),
     removeLast: removesFirst ? [] : removed,
+    takesVolumes: true,
     restartsFollowers: getsNewTasks,
   });
   return { ...outcome, removesFirst, changedFiles };

@@ -1,10 +1,6 @@
 /** Finds the stacks that do not run what was last deployed, because Skep has undone it. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
-import {
-  hasFailed,
-  migrationNote,
-  OUTSIDE_CAUSE_ADVICE,
-} from "../../../../../shared/model/release.js";
+import { hasFailed, dataNote, OUTSIDE_CAUSE_ADVICE } from "../../../../../shared/model/release.js";
 import { runningRetry } from "../../../../leader/operations/core/read-watches.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -38,7 +34,7 @@ function describeUndo(view: StoreView, undo: Release): Finding<"release.undone">
     runningRetry(view, stack)?.failsToo === true
       ? `Check what the stack needs outside the cluster. If the former version recovers within an hour, Skep deploys release ${failedNumber} again. To prevent that, deploy another version, or ${stay}.`
       : `${OUTSIDE_CAUSE_ADVICE} Otherwise deploy a corrected version, or ${stay}.`;
-  const note = migrationNote(undo);
+  const note = dataNote(undo);
   return {
     kind: "release.undone",
     subject: { Type: "stack", Name: stack },

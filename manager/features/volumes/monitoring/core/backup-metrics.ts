@@ -56,7 +56,8 @@ export function backupMetrics(
       "The copies of a volume that are kept until a user removes them.",
       all.map(({ copies, key }) => ({
         labels: { volume: key },
-        value: copies.filter(({ role }) => role === "kept").length,
+        value: copies.filter(({ role, snapshot }) => role === "kept" && snapshot === undefined)
+          .length,
       })),
     ),
   ];

@@ -71,9 +71,12 @@ function newlyKept(
         earlier.role === "kept" &&
         (earlier.id === id || (earlier.nodeId === nodeId && earlier.name === name)),
     );
-  return after.copies.filter(
-    (copy) => copy.role === "kept" && (!wasKept(copy) || (copy.replacedAtMs ?? 0) >= movedSinceMs),
-  );
+  return after.copies
+    .filter(({ snapshot }) => snapshot === undefined)
+    .filter(
+      (copy) =>
+        copy.role === "kept" && (!wasKept(copy) || (copy.replacedAtMs ?? 0) >= movedSinceMs),
+    );
 }
 
 export function operationEvent(

@@ -8,6 +8,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { currentCopy, recordNameOf } from "../model/volume-state.js";
 import { backupKeyOf, findVolume, sameNameVolumes, volumesNamed } from "./read-volumes.js";
 import { tasksOfVolume } from "./volume-users.js";
+import { preferring } from "../../../../../shared/core/choose.js";
 
 /** A service can have hundreds of replicas. */
 const KEYS_SHOWN = 10;
@@ -18,9 +19,14 @@ export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy)
     (other) =>
       other.id === copy.id ||
       other.role !== "kept" ||
+      other.snapshot !== undefined ||
       (other.replacedAtMs ?? 0) < (copy.replacedAtMs ?? 0),
   );
-  const isClear = isReplacedLast && volume.memberOf === undefined && !sharesName(view, volume);
+  const isClear =
+    isReplacedLast &&
+    copy.snapshot === undefined &&
+    volume.memberOf === undefined &&
+    !sharesName(view, volume);
   const choice = isClear ? "" : `--copy ${shortCopyId({ CopyID: copy.id })} `;
   return `\`skep volume revert ${choice}${volume.key}\``;
 }
@@ -43,11 +49,12 @@ export function moveBeforeRevert(view: StoreView, { name }: Volume, kept: Volume
   return `${moveCommand(view, other.volume, "NODE")} and then `;
 }
 
-/** The kept copy that was replaced last. Copies on nodes that are ready come first. */
+/** The kept copy that was replaced last. Copies on nodes that are ready come first, and the snapshots before releases last. */
 export function lastKeptCopy(view: StoreView, { copies }: Volume): VolumeCopy | undefined {
   const kept = copies
     .filter(({ nodeId, role }) => role === "kept" && view.node(nodeId) !== undefined)
-    .sort((a, b) => (b.replacedAtMs ?? 0) - (a.replacedAtMs ?? 0));
+    .sort((a, b) => (b.replacedAtMs ?? 0) - (a.replacedAtMs ?? 0))
+    .sort(preferring(({ snapshot }) => snapshot === undefined));
   return kept.find(({ nodeId }) => view.node(nodeId)?.status.state === "ready") ?? kept[0];
 }
 

@@ -127,6 +127,7 @@ function withoutMarks(copy: VolumeCopy): VolumeCopy {
     doubt: _doubt,
     renameTo: _renameTo,
     replacedAtMs: _replacedAtMs,
+    snapshot: _snapshot,
     ...plain
   } = copy;
   return plain;

@@ -116,12 +116,13 @@ export class Draft {
 
 /**
  * The disks may be ahead of a restored state, so its pending renames and removals of scratch copies and snapshots are cancelled.
+ * The snapshot before a release may have been restored and written to since, so it becomes an ordinary kept copy.
  * The current copy gets a `doubt`, by which the later steps know that the record may be older than the disks.
  */
 function inEpoch(volume: Volume, epoch: number): Volume {
   if (volume.epoch === epoch) return volume;
   const copies = volume.copies.map(
-    ({ chosenAtMs: _outdated, renameTo: _cancelled, ...copy }): VolumeCopy =>
+    ({ chosenAtMs: _outdated, renameTo: _cancelled, snapshot: _snapshot, ...copy }): VolumeCopy =>
       copy.role === "current" ? { doubt: "earlier-epoch", ...copy } : { ...copy, role: "kept" },
   );
   const { snapshotsToDrop: _cancelled, unusedSnapshots: _outdated, ...kept } = volume;

@@ -75,7 +75,8 @@ function followUnreported(
 
 function isInOperation(draft: Draft, volume: Volume, copy: VolumeCopy): boolean {
   if (draft.isBusy(volume)) return true;
-  return copy.role === "scratch" && draft.input.verifyingKeys.has(volume.key);
+  if (copy.role !== "scratch") return false;
+  return copy.snapshot !== undefined || draft.input.verifyingKeys.has(volume.key);
 }
 
 /** A pending rename ends when the node reports the new name. */

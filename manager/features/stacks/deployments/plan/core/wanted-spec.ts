@@ -66,3 +66,8 @@ export function serviceInOtherMode(view: StoreView, spec: ServiceSpec): Service 
   if (present === undefined || stackOf(present) !== spec.Labels?.[STACK_LABEL]) return undefined;
   return modeOf(present.frame) === (modeOf(spec) || "Replicated") ? undefined : present;
 }
+
+/** Whether the step starts tasks of a new version, which may change the stack's data. */
+export function createsTasks({ Do, Plan }: ServiceStep): boolean {
+  return Do !== "keep" && Plan.Totals.Created > 0;
+}

@@ -10,6 +10,14 @@ import type { WatchedHosts, WatchState } from "../../../../../../shared/records/
 import { isUpdateInProgress } from "../../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { isScaledToZero } from "./watched-services.js";
+import { localVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
+import { slotKey } from "../../../../../orchestration/orchestrator/core/slot.js";
+import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { volumesOfSlot } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
+import {
+  isCommitted,
+  stopOf,
+} from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 
 export interface Disturbance {
   /** The time is Infinity while the disturbance lasts. */
@@ -22,6 +30,7 @@ export interface Disturbance {
 export const RECOVERY_MS = 15 * SECOND_MS;
 /** The orchestrator creates the tasks of an increase within this time. */
 const CREATED_WITHIN_MS = 5 * SECOND_MS;
+const REPLACEMENTS: readonly string[] = ["move", "restore", "revert"];
 
 export function absentNodes(view: StoreView): Node[] {
   return view
@@ -104,6 +113,26 @@ export function maintenanceDisturbance(
   if (started.length > 0 && isUnavailable(view, service)) return { endedAtMs: Infinity, reason };
   const endedAtMs = Math.max(lastChangeMs(started), isEdited ? service.updatedAtMs : 0);
   return endedAtMs > watch.sinceMs ? { endedAtMs, reason } : undefined;
+}
+
+/**
+ * Finds the last operation that has stopped the service to replace its volumes: a conversion, a move, a takeover or a
+ * restore. The tasks do not show that once they run on another node.
+ */
+export function volumeDisturbance(view: StoreView, service: Service): Disturbance | undefined {
+  const { frame, id, revision } = service;
+  if (localVolumes(view.revision(id, revision)?.template ?? {}).length === 0) return undefined;
+  const slots = new Set(view.tasksOfService(id).map(slotKey));
+  let endedAtMs = -Infinity;
+  for (const volume of [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, revision))) {
+    const running = operationOf(view, volume.key);
+    const isStopped =
+      running !== undefined && (stopOf(running) !== undefined || isCommitted(running));
+    const ended = volume.backups.history.find(({ operation }) => REPLACEMENTS.includes(operation));
+    endedAtMs = Math.max(endedAtMs, isStopped ? Infinity : (ended?.endedAtMs ?? -Infinity));
+  }
+  const reason = `${serviceName(frame)} was stopped for an operation on its volumes`;
+  return endedAtMs === -Infinity ? undefined : { endedAtMs, reason };
 }
 
 function isUnavailable(view: StoreView, service: Service): boolean {

@@ -22,6 +22,7 @@ import {
   hostDisturbance,
   maintenanceDisturbance,
   RECOVERY_MS,
+  volumeDisturbance,
 } from "./disturbances.js";
 import {
   describeFailingRoute,
@@ -70,6 +71,9 @@ export function judgeServices(input: JudgingInput): Judgement[] {
   const common = [
     hostDisturbance(watch.hosts),
     ...related.map((service) => maintenanceDisturbance(view, service, watch)),
+    ...related
+      .map((service) => volumeDisturbance(view, service))
+      .filter((disturbance) => disturbance !== undefined && disturbance.endedAtMs > watch.sinceMs),
   ];
   const dependencies = related
     .map((service) => ({ service, ...asDependency(input, service) }))

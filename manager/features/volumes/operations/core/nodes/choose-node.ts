@@ -47,6 +47,7 @@ const REASONS_SHOWN = 3;
 /** What an operation of any kind has, and so has the request for one. */
 export interface Intent extends Pick<VolumeOperation, "by" | "nodeId" | "operation" | "volumes"> {
   readonly named?: string[];
+  readonly awaitedBy?: string;
 }
 
 /** Whether the operation only fills a copy of the service, which any node can run. */
@@ -185,6 +186,8 @@ function targetRefusal(view: StoreView, intent: Intent, node: Node): string | un
   if (isHome || reason !== undefined) return reason;
   // A user must always be able to choose a copy. It can be moved afterwards.
   if (intent.operation === "revert") return nameRefusal(view, volumes, node);
+  // The services still have their former specs. The deployment checks the new ones.
+  if (intent.awaitedBy !== undefined) return nameRefusal(view, volumes, node);
   const excluded = constraintRefusal(view, volumes, node);
   if (excluded !== undefined || leavesDataAlone(intent)) return excluded;
   // After a disaster, a user may restore the volumes before the images.

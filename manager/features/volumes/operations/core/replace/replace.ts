@@ -36,6 +36,7 @@ import { checkMayStop, keptSources, withRestOfGroup } from "../steps/sources.js"
 import { hold, released, whileStopped } from "../steps/stop.js";
 import { withUnstarted, workingSlots } from "./failback.js";
 import { checkStillLost } from "./recovery.js";
+import { untilDeployed } from "./await-deployment.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
@@ -69,7 +70,7 @@ function replaceCopies(run: RunWithParts<Replacement>): Step {
   return whileStopped(
     run,
     stopLimitMs(run),
-    () => untilReported(run) ?? hold(run, "sealed") ?? commit(run),
+    () => untilReported(run) ?? hold(run, "sealed") ?? untilDeployed(run) ?? commit(run),
   );
 }
 
@@ -162,6 +163,7 @@ function withReplacement(
         doubt: _doubt,
         renameTo: _name,
         replacedAtMs: _time,
+        snapshot: _snapshot,
         unstarted: _slots,
         ...plain
       } = copy;

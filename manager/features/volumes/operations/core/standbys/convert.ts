@@ -79,10 +79,12 @@ export function conversionRefusal(
   return isChanging(view, group) ? "its services are starting or being deployed" : undefined;
 }
 
-/** A deployment would blame its release for the stop. A first start may be interrupted amid its set-up of the data. */
+/** A deployment would blame its release for the stop, until it asks for it. A first start may be amid its set-up of the data. */
 function isChanging(view: StoreView, group: readonly Volume[]): boolean {
   const stacks = group.map(({ standby }) => standby?.stack);
-  const deployments = runningOperations(view, "deploy", "rollback");
+  const deployments = runningOperations(view, "deploy", "rollback").filter(
+    ({ deployment }) => deployment?.awaitsConversions !== true,
+  );
   if (deployments.some(({ operation }) => stacks.includes(operation.Subject))) return true;
   return slotsOf(view, group).some((user) => {
     const isStarting = tasksOfUser(view, user).some(

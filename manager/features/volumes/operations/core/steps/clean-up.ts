@@ -35,6 +35,7 @@ import {
   type Step,
   type VolumePlanningInput,
 } from "../step.js";
+import { withoutDisplacedSnapshots } from "./release-snapshots.js";
 
 const WAIT: Step = { kind: "wait", name: "others" };
 
@@ -43,6 +44,8 @@ export function planCopies(input: VolumePlanningInput, key: string): Step | unde
   const volume = findVolume(view, key);
   // The disks may be ahead of a restored state.
   if (volume?.epoch !== epochOf(view)) return undefined;
+  const pruned = withoutDisplacedSnapshots(view, volume);
+  if (pruned !== undefined) return change({ volumes: [pruned] });
   const steps = volume.copies
     // The services wait for the current copy.
     .toSorted(preferring(({ role }) => role === "current"))
@@ -62,6 +65,7 @@ export function dropCopy(volume: Volume, { id }: VolumeCopy): Step {
 function discard(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): Step | undefined {
   const { view } = input;
   const { id, name } = copy;
+  if (copy.snapshot !== undefined) return undefined;
   const { operationId = "" } = copy.origin;
   const operation = operationOf(view, volume.key);
   if (operation && partsOf(operation).some(({ copyId }) => copyId === id)) return undefined;

@@ -76,8 +76,8 @@ export function keptSources(
       (copy) => copy.role === "kept" && (id === undefined || nodeOfCopy(view, copy)?.id === id),
     );
   const [kept, next] = keptOn(key, nodeId)
-    .filter(
-      ({ id, name, renameTo }) => wanted === undefined || [id, name, renameTo].includes(wanted),
+    .filter(({ id, name, renameTo, snapshot }) =>
+      wanted === undefined ? snapshot === undefined : [id, name, renameTo].includes(wanted),
     )
     .sort((a, b) => (b.replacedAtMs ?? 0) - (a.replacedAtMs ?? 0));
   if (kept === undefined) {

@@ -55,7 +55,10 @@ export function copyToRevertTo(
   const all = matchingCopies(view, choice);
   const needsChoice = ({ Key = "", Role }: ClusterVolume): boolean =>
     Role === "current" && choice.copy !== undefined && mayBeOutdated(view, volumeOf(view, Key));
-  const kept = all.filter((copy) => copy.Role === "kept" || needsChoice(copy));
+  // The snapshot before a release must be named.
+  const isMeant = ({ IsSnapshot, Name }: ClusterVolume): boolean =>
+    IsSnapshot !== true || choice.copy !== undefined || Name === choice.volume;
+  const kept = all.filter((copy) => (copy.Role === "kept" && isMeant(copy)) || needsChoice(copy));
   const keys = new Set(kept.map(keyOf));
   if (all.length > 0 && kept.length === 0)
     throw new FailedPreconditionError(

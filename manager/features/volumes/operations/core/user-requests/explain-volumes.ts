@@ -47,7 +47,9 @@ function explainVolume(view: StoreView, volume: Volume, atMs: number): string[] 
       `the last ${operationNoun(last.operation)} of volume "${key}" failed: ${last.message}`,
     );
   const hosts = new Set(
-    copies.filter(({ role }) => role === "kept").map(({ hostname }) => hostname),
+    copies
+      .filter(({ role, snapshot }) => role === "kept" && snapshot === undefined)
+      .map(({ hostname }) => hostname),
   );
   if (hosts.size > 0)
     lines.push(

@@ -99,6 +99,7 @@ function showCopy({ slots }: Volume, copy: VolumeCopy): ClusterVolume {
     CopyID: copy.id,
     Role: copy.role,
     Origin: { Kind: kind, At: formatTime(atMs), ...(from !== undefined && { From: from }) },
+    ...(copy.snapshot !== undefined && { IsSnapshot: true }),
     ...(copy.replacedAtMs !== undefined && { ReplacedAt: formatTime(copy.replacedAtMs) }),
   };
 }
