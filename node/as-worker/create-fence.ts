@@ -3,9 +3,11 @@ import { join } from "node:path";
 
 import { readFileIfExists, replaceFile } from "../../shared/durable-file.js";
 import type { Agent } from "../../worker/agent/agent.js";
+import { volumeUserOf } from "../../worker/agent/core/volume-user.js";
 import type { Kernel } from "../../worker/network/kernel/kernel.js";
 import type { AssignedPool } from "../../worker/volumes/assigned-pool.js";
 import type { FenceState } from "../../worker/volumes/fence/core/fence-state.js";
+import { whyNoFence } from "../../worker/volumes/fence/fence-support.js";
 import { HostFence } from "../../worker/volumes/fence/host-fence.js";
 import { RenewerProcess } from "../../worker/volumes/fence/renewer/renewer-process.js";
 import { LEASE_RENEWER } from "../helper-programs.js";
@@ -29,8 +31,12 @@ export function createFence(
     hostname,
     pool,
     tasks: () => agent().tasks,
+    userOf: (taskId, description) => volumeUserOf(agent().tasks.get(taskId), description),
     managers: () => agent().managers,
     volumes: () => host.volumes?.reported,
+    // Only a host with cluster networks can attach containers to them.
+    probe: () => whyNoFence(host.attachedContainers && kernel),
+    onChange: () => agent().hostChanged(),
     renewer: new RenewerProcess({
       folder: join(dataDir, "fence"),
       command: [process.execPath, LEASE_RENEWER, programPath],

@@ -6,6 +6,7 @@ import type { PoolAssignments } from "../../shared/model/standby/replication.js"
 import type { Clock } from "../../shared/ports/clock.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import type { Assignment } from "../../worker/agent/core/apply-assignments.js";
+import { volumeUserOf } from "../../worker/agent/core/volume-user.js";
 import { ABSENT, type TaskObservation } from "../../worker/engine/core/observation.js";
 import type { Engine } from "../../worker/engine/engine.js";
 import { AssignedPool } from "../../worker/volumes/assigned-pool.js";
@@ -62,8 +63,11 @@ export class FencedHost {
       hostname: "primary",
       pool: this.#pool,
       tasks: () => this.tasks,
+      userOf: (taskId, host) => volumeUserOf(this.tasks.get(taskId), host),
       managers: () => this.managers,
       volumes: () => this.volumes,
+      probe: () => Promise.resolve(undefined),
+      onChange: () => undefined,
       renewer: this.#renewer(),
       storage: {
         read: () => Promise.resolve(this.stored),

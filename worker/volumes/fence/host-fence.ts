@@ -14,7 +14,6 @@ import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { PoolAssignments } from "../../../shared/model/standby/replication.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import type { Assignment } from "../../agent/core/apply-assignments.js";
 import type { TaskObservation } from "../../engine/core/observation.js";
 import type { Engine } from "../../engine/engine.js";
 import type { AssignedPool } from "../assigned-pool.js";
@@ -24,10 +23,10 @@ import {
   type FenceState,
   NO_FENCE,
   planFence,
+  type VolumeUser,
   withLeasesInForce,
 } from "./core/fence-state.js";
 import { closedPlan, type RenewalPlan, renewalPlan } from "./core/gates.js";
-import { volumeUserOf } from "./core/volume-users.js";
 import type { Fence } from "./fence.js";
 import { TaskPresence } from "./task-presence.js";
 
@@ -52,11 +51,18 @@ export interface HostFenceOptions {
   readonly nodeId: NodeId;
   readonly hostname: string;
   readonly pool: Pick<AssignedPool, "current" | "onChange">;
-  readonly tasks: () => ReadonlyMap<TaskId, Assignment>;
+  /** The assigned tasks. */
+  readonly tasks: () => ReadonlyMap<TaskId, unknown>;
+  /** Undefined if the task mounts no local volume. */
+  readonly userOf: (taskId: TaskId, host: NodeDescription) => VolumeUser | undefined;
   /** `host:port` */
   readonly managers: () => readonly string[];
   /** Undefined until the engine has listed them. */
   readonly volumes: () => ReportedVolumes | undefined;
+  /** Tests the host once. It returns why the host cannot fence tasks, if so. */
+  readonly probe: () => Promise<string | undefined>;
+  /** Called when `unavailableReason` has changed. */
+  readonly onChange: () => void;
   readonly renewer: Renewer;
   readonly storage: FenceStorage;
   readonly clock: Clock;
@@ -78,10 +84,16 @@ export class HostFence implements Fence {
   #granted: ReadonlySet<string> = new Set();
   #isClosed = false;
   #isPassDue = false;
+  #unavailableReason: string | undefined;
 
   constructor(options: HostFenceOptions) {
     this.#options = options;
     this.#host = { Hostname: options.hostname };
+  }
+
+  /** Why this host cannot fence tasks, with the remedy. */
+  get unavailableReason(): string | undefined {
+    return this.#unavailableReason;
   }
 
   isInForce(leaseId: string): boolean {
@@ -95,6 +107,15 @@ export class HostFence implements Fence {
 
   /** Runs until `signal` aborts. The renewer goes on after that. */
   async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([this.#keepUpToDate(signal), this.#probe()]);
+  }
+
+  async #probe(): Promise<void> {
+    this.#unavailableReason = await this.#options.probe();
+    if (this.#unavailableReason !== undefined) this.#options.onChange();
+  }
+
+  async #keepUpToDate(signal: AbortSignal): Promise<void> {
     const { clock, logger, pool } = this.#options;
     const unsubscribe = pool.onChange(() => this.#requestPass());
     let lastFailure: string | undefined;
@@ -162,12 +183,11 @@ export class HostFence implements Fence {
 
   /** @throws TaskRefusedError, EngineUnavailableError */
   async #beforeStart(taskId: TaskId, signal: AbortSignal): Promise<void> {
-    const { nodeId, pool, tasks } = this.#options;
+    const { nodeId, pool, tasks, userOf } = this.#options;
     this.#presence.add(taskId);
-    const assignment = tasks().get(taskId);
     // The agent decides again, because the mounts of a task that was just removed are unknown.
-    if (assignment === undefined) throw new EngineUnavailableError("the task is not assigned");
-    const user = volumeUserOf(assignment, this.#host);
+    if (!tasks().has(taskId)) throw new EngineUnavailableError("the task is not assigned");
+    const user = userOf(taskId, this.#host);
     if (user === undefined) return;
     if (this.#state === undefined) await this.#passOrRetry(signal);
     const assigned = pool.current ? assignedCopies({ nodeId, pool: pool.current }) : [];
@@ -222,13 +242,13 @@ export class HostFence implements Fence {
   }
 
   #input(pool: PoolAssignments): FenceInput {
-    const { nodeId, tasks, volumes } = this.#options;
+    const { nodeId, tasks, userOf, volumes } = this.#options;
     const reported = volumes();
     return {
       nodeId,
       pool,
-      users: [...tasks().values()]
-        .map((assignment) => volumeUserOf(assignment, this.#host))
+      users: [...tasks().keys()]
+        .map((taskId) => userOf(taskId, this.#host))
         .filter((user) => user !== undefined),
       mayRun: (taskId) => this.#presence.mayRun(taskId),
       starting: this.#starting,

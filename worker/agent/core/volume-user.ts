@@ -1,16 +1,17 @@
 /** What the fence needs to know of an assigned task. */
-import type { NodeDescription } from "../../../../shared/docker-api/node-spec.js";
-import { macOf } from "../../../../shared/model/mac-address.js";
-import { whyUnfenceable } from "../../../../shared/model/standby/unfenceable.js";
-import type { Assignment } from "../../../agent/core/apply-assignments.js";
-import { mountedVolumes } from "../../../agent/core/held-tasks.js";
-import type { VolumeUser } from "./fence-state.js";
+import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
+import { macOf } from "../../../shared/model/mac-address.js";
+import { whyUnfenceable } from "../../../shared/model/standby/unfenceable.js";
+import type { Assignment } from "./apply-assignments.js";
+import { mountedVolumes } from "./held-tasks.js";
+import type { VolumeUser } from "../../volumes/fence/core/fence-state.js";
 
 /** Undefined if the task mounts no local volume. */
 export function volumeUserOf(
-  assignment: Assignment,
+  assignment: Assignment | undefined,
   host: NodeDescription,
 ): VolumeUser | undefined {
+  if (assignment === undefined) return undefined;
   const { task, template } = assignment;
   const volumeNames = mountedVolumes(assignment, host);
   if (template === undefined || volumeNames.length === 0) return undefined;
