@@ -196,7 +196,7 @@ do_receive() {
   incoming=$2
   trap '[ ! -e "$incoming" ] || { purge "$incoming"; btrfs filesystem sync $pool >/dev/null; }' EXIT
   mkdir "$incoming"
-  btrfs receive -e --chroot "$incoming" <&4
+  btrfs receive --quiet -e --chroot "$incoming" <&4
   if [ -L "$incoming/data" ] || [ "$(btrfs property get -ts "$incoming/data" ro)" != ro=true ]; then
     fail "the stream has no whole snapshot"
   fi

@@ -118,9 +118,9 @@ export class PooledCopies {
   /** Removes a volume, and its data unless another volume has that. @throws FailedPreconditionError it is in use */
   async remove(name: string, place: PooledPlace, signal: AbortSignal): Promise<void> {
     const { engine, mount } = this.#options;
-    if (!mount.exists) return await engine.removeVolume(name);
+    if (!mount.exists) return engine.removeVolume(name);
     await this.#change(async (pool) => {
-      if (pool.uuid !== place.poolUuid) return await engine.removeVolume(name);
+      if (pool.uuid !== place.poolUuid) return engine.removeVolume(name);
       await mark(pool, { name, id: place.copyId });
       try {
         // Without its mark, the copy would return as a kept one after a power cut.
@@ -148,7 +148,10 @@ export class PooledCopies {
         const { copyId: id } = leftover;
         if (leftover.kind === "keep") {
           await this.#createVolume(pool, { id, name: leftover.name, labels: {} });
-          logger.warn({ volume: leftover.name }, "kept the data of a volume that was removed past Skep");
+          logger.warn(
+            { volume: leftover.name },
+            "kept the data of a volume that was removed past Skep",
+          );
         } else await (leftover.kind === "delete" ? deleteCopy(pool, id) : unmark(pool, [id]));
       }
       return leftovers.some(({ kind }) => kind === "keep");
@@ -247,7 +250,10 @@ async function mark(pool: AttachedPool, { id, name }: CopyName): Promise<void> {
 }
 
 async function unmark(pool: AttachedPool, ids: readonly string[]): Promise<void> {
-  await pool.run({ purpose: "finish a copy in the pool", words: ["unmark", ...ids.map(escapeName)] });
+  await pool.run({
+    purpose: "finish a copy in the pool",
+    words: ["unmark", ...ids.map(escapeName)],
+  });
 }
 
 async function deleteCopy(pool: AttachedPool, id: string): Promise<void> {

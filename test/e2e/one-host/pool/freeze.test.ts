@@ -1,5 +1,5 @@
 /** No failure during a snapshot leaves a task frozen. A blocked pool keeps the snapshot from ending. */
-import { existsSync, readdirSync, readFileSync, rmdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import type Docker from "dockerode";
@@ -7,6 +7,7 @@ import { afterAll, expect, test } from "vitest";
 
 import type { CopyName } from "../../../../shared/model/volumes/copy-name.js";
 import { freezerGroup } from "../../../../worker/volumes/pool/core/freezer-group.js";
+import { DEVICE_LINKS } from "../../../../worker/volumes/pool/core/layout.js";
 import { describeIf, describeWithEngine } from "../../../setup/requirements.js";
 import { waitFor } from "../../../setup/wait-for.js";
 import { NO_POOL, PoolHost, signal } from "./pool-hosts.js";
@@ -51,6 +52,12 @@ async function blockedSnapshot(host: PoolHost): Promise<Blocked> {
   return { copy, writer, helper: helper!, taking, isFrozen };
 }
 
+/** Without this file, the running `skepd` thaws nothing, like one that has died. */
+async function recordOf(host: PoolHost): Promise<string> {
+  const [helper] = await host.helpers();
+  return join(DEVICE_LINKS, `${(await helper!.inspect()).Name}.frozen`);
+}
+
 afterAll(() => {
   for (const hierarchy of ["", ...readdirSync(CGROUPS)]) {
     for (const path of [
@@ -92,6 +99,27 @@ describeWithEngine("the freeze", (socket) => {
       expect(String(await taking)).toContain("helper container has ended");
       expect(isFrozen()).toBe(false);
       await host.take(copy);
+    });
+
+    test("ends without skepd, and the helper ends only after it", async () => {
+      await using host = new PoolHost(socket);
+      const { isFrozen, taking } = await blockedSnapshot(host);
+      rmSync(await recordOf(host));
+      await host.stop();
+      await taking;
+      await waitFor(() => expect(isFrozen()).toBe(false));
+    });
+
+    test("ends with the next skepd if both have died", async () => {
+      await using host = new PoolHost(socket);
+      const { helper, isFrozen } = await blockedSnapshot(host);
+      const record = await recordOf(host);
+      renameSync(record, `${record}.hidden`);
+      await Promise.all([helper.kill(), host.stop()]);
+      expect(isFrozen()).toBe(true);
+      renameSync(`${record}.hidden`, record);
+      host.start();
+      expect(isFrozen()).toBe(false);
     });
 
     test("ends when the helper hangs", async () => {

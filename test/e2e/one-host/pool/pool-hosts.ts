@@ -160,7 +160,9 @@ export class PoolHost {
   async inside(copies: CopyName | readonly CopyName[], script: string): Promise<string> {
     const lines: string[] = [];
     const access = { Mounts: mountsOf(copies), CapAdd: ["SYS_ADMIN"] };
-    const onLine = (line: string): void => void (line !== "" && lines.push(line));
+    const onLine = (line: string): void => {
+      if (line !== "") lines.push(line);
+    };
     const text = `set -e; cd /0; ${script}`;
     const { errors, status } = await runScript(
       this.#engine,

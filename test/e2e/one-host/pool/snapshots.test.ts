@@ -23,6 +23,8 @@ const CHECK = `sqlite3 db 'pragma integrity_check'
   last=$(sqlite3 db 'select max(id) from uploads'); echo "$last"
   [ "$(cat /1/"$last")" = "$last" ] && [ ! -e /1/$((last + 2)) ]`;
 
+const INODE = attribute(3, Buffer.alloc(8, 1));
+
 /** The offsets at which the commands of a stream end. Each has a length, a type and a checksum. */
 function commandEnds(stream: Buffer): number[] {
   const ends = ["btrfs-stream\0".length + 4];
@@ -180,12 +182,15 @@ while True: signal.pause()`;
     });
 
     test.each([
-      ["a path upwards", (id: string) => [command(3, path(`../../../copies/${id}/planted`))]],
+      [
+        "a path upwards",
+        (id: string) => [command(3, path(`../../../copies/${id}/planted`), INODE)],
+      ],
       [
         "a symbolic link",
         (id: string) => [
-          command(8, path("link"), attribute(17, Buffer.from(`/work/pool/copies/${id}`))),
-          command(3, path("link/planted")),
+          command(8, path("link"), INODE, attribute(17, Buffer.from(`/work/pool/copies/${id}`))),
+          command(3, path("link/planted"), INODE),
         ],
       ],
     ])("cannot write to a copy through %s", async (_name, commandsFor) => {
@@ -203,7 +208,10 @@ while True: signal.pause()`;
           ...commands,
           command(21),
         ]);
-      await host.receive({ key: "k", id: "harmless" }, streamWith([command(3, path("planted"))]));
+      await host.receive(
+        { key: "k", id: "harmless" },
+        streamWith([command(3, path("planted"), INODE)]),
+      );
       await expect(
         host.receive({ key: "k", id: "bad" }, streamWith(commandsFor(copy.id))),
       ).rejects.toThrow("planted");
