@@ -11,7 +11,7 @@ export async function recordStandbys(folder: string): Promise<void> {
   await skep(skepd, "swarm init --advertise-addr 127.0.0.1");
   await skep(skepd, "swarm update --snapshot-interval 100 --log-entries-for-slow-followers 20");
   // Processes cannot have volumes, so the service has no task.
-  const volume = "--mount type=volume,source=data,target=/data";
+  const volume = "--network none --mount type=volume,source=data,target=/data";
   await createService(skepd, "db", `--replicas 0 ${volume} --label skep.standby.data.enabled=true`);
   await createService(skepd, "web", "--replicas 1");
   await writeMany(skepd, 100);
