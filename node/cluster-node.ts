@@ -202,6 +202,11 @@ export class ClusterNode {
     await this.#worker?.drainRouter();
   }
 
+  /** See `Worker.beforeShutdown`. */
+  async beforeShutdown(): Promise<void> {
+    await this.#worker?.beforeShutdown();
+  }
+
   /** Stops all components. Tasks keep running. */
   async close(): Promise<void> {
     await this.#stopLoops("skepd is shutting down");

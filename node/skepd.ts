@@ -168,7 +168,7 @@ export class Skepd {
    * @param ending `host`: the host shuts down, which is reported to the managers
    */
   async close(ending: "daemon" | "host" = "daemon"): Promise<void> {
-    if (ending === "host") await this.#membership.node?.drainRouter();
+    if (ending === "host") await this.#membership.node?.beforeShutdown();
     await this.#metrics?.close();
     this.#monitoring.close();
     await this.#joining?.close();

@@ -135,7 +135,7 @@ export class NodeAgents implements AsyncDisposable {
 
   serveVolumes(
     nodeId: NodeId,
-    parts: Pick<VolumeServerOptions, "content" | "copies" | "holds">,
+    parts: Pick<VolumeServerOptions, "content" | "copies" | "holds" | "rounds">,
   ): Promise<void> {
     const options = { ...PORTS, ...parts, random: this.#random };
     return this.#startAgent(

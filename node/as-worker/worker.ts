@@ -6,7 +6,6 @@ import { join } from "node:path";
 
 import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { onAbort } from "../../shared/async/signals.js";
-import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -17,13 +16,9 @@ import type { AttachmentReconciler } from "../../worker/agent/attachment-reconci
 import { directoryFile } from "../../worker/agent/directory-file.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
-import { loadRoutes } from "../../worker/autoscaling/load-routes.js";
-import { ContainerApi } from "../../worker/container-api/container-api.js";
-import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
-import { reportUsage } from "../../worker/container-api/usage-report.js";
+import type { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { Isolator } from "../../worker/drill/isolator.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
-import { ImageRequests } from "../../worker/images/image-requests.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
@@ -37,7 +32,6 @@ import { withRouter } from "../../worker/routes/router-engine.js";
 import { AssignedPool } from "../../worker/volumes/assigned-pool.js";
 import type { HostFence } from "../../worker/volumes/fence/host-fence.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
-import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
@@ -48,12 +42,9 @@ import { createFence } from "./create-fence.js";
 import { createLogs, type LogParts } from "./create-logs.js";
 import { createNetwork } from "./create-network.js";
 import { createProtection } from "./create-protection.js";
-import { createVolumeServer } from "./create-volume-server.js";
+import { createTunnels } from "./create-tunnels.js";
+import { createVolumeServer, describePool, type VolumeParts } from "./create-volume-server.js";
 import type { WorkerOptions } from "./worker-options.js";
-
-/** Managers wait no longer for what the tasks use. */
-const USAGE_TIMEOUT_MS = 3_000;
-const WITHOUT_POOL = { Unavailable: "the host runs its tasks as processes: install Docker" };
 
 export type LeaveManner = "requested" | "forced" | "removed";
 
@@ -84,7 +75,7 @@ export class Worker {
   readonly #logs: LogParts;
   readonly #tunnels: TunnelConnector;
   /** Absent if tasks run as processes, because those have no volumes. */
-  readonly #volumes: VolumeServer | undefined;
+  readonly #volumes: VolumeParts | undefined;
   readonly #host: HostEngine;
   readonly #usage = new ServiceUsage();
   #onFirstSession: () => void = () => undefined;
@@ -149,15 +140,23 @@ export class Worker {
       random: options.random.fork("attachments"),
       logger,
     });
-    const containerApi = this.#createContainerApi(options, host, clusterImages);
-    this.#tunnels = new TunnelConnector({
-      identity,
-      clock,
-      accept: (socket) => containerApi.accept(socket),
+    this.#tunnels = createTunnels(options, host, {
+      clusterImages,
+      disk: this.#disk,
+      guard: this.#guard,
+      isolator: this.#isolator,
+      router: this.#router,
+      agent: () => this.#agent,
     });
     const holds = new VolumeHolds({ clock });
-    const copying = { ...options, logs: this.#logs.keeper, guard: this.#guard.guard };
-    this.#volumes = createVolumeServer(copying, host, holds, (id) => this.#agent.isShutDown(id));
+    this.#volumes = createVolumeServer(options, host, {
+      holds,
+      assigned: this.#assignedPool,
+      fence: this.#fence,
+      logs: this.#logs.keeper,
+      guard: this.#guard.guard,
+      agent: () => this.#agent,
+    });
     this.#agent = this.#createAgent(options, host, holds);
   }
 
@@ -220,6 +219,7 @@ export class Worker {
       engineAnswers,
       routes: await this.#router?.traffic.readTotals(),
       pool: this.#host.pool?.usage,
+      standbys: this.#volumes?.rounds.figures,
       ...(services && { services }),
       ...(dns !== undefined && { dns }),
     };
@@ -231,6 +231,7 @@ export class Worker {
    */
   async run(signal: AbortSignal): Promise<void> {
     await this.#host.apiSocket?.resume();
+    await this.#volumes?.rounds.load();
     const unsubscribe = this.#identity.onRenewed(() => this.#agent.hostChanged());
     onAbort(signal, unsubscribe);
     await runConcurrently(signal, [
@@ -242,7 +243,8 @@ export class Worker {
       (until) => this.#tunnels.run(until),
       (until) => this.#isolator.run(until),
       (until) => this.#fence.run(until),
-      async (until) => await this.#volumes?.run(until),
+      async (until) => await this.#volumes?.server.run(until),
+      async (until) => await this.#volumes?.rounds.run(until),
       async (until) => await this.#host.pool?.run(until),
       (until) => this.#keepalived.run(until),
       (until) => this.#protection.run(until),
@@ -260,9 +262,15 @@ export class Worker {
     this.#agent.hostChanged();
   }
 
-  /** Sends visitors to other hosts before this one shuts down or leaves. Only while `run` is active. */
+  /** Sends visitors to other hosts before this one leaves. Only while `run` is active. */
   async drainRouter(): Promise<void> {
     await this.#router?.health.beforeDeparture();
+  }
+
+  /** Hands this host's visitors and last writes to other hosts, before it shuts down. Only while `run` is active. */
+  async beforeShutdown(): Promise<void> {
+    await this.drainRouter();
+    await this.#volumes?.rounds.beforeShutdown();
   }
 
   /**
@@ -297,31 +305,6 @@ export class Worker {
       ownRegistry: (digest) => client.ownRegistry(digest),
       random: random.fork("images"),
     });
-  }
-
-  #createContainerApi(
-    { clock, engineSocket, logger }: WorkerOptions,
-    host: HostEngine,
-    clusterImages: ClusterImages,
-  ): ContainerApi {
-    const client = new EngineClient(() => engineSocket, clock);
-    const { built } = this.#disk;
-    const images =
-      built && new ImageRequests(client, clusterImages, { built, confiner: host.confiner, logger });
-    const jsonRoutes = loadRoutes({
-      engine: host.engine,
-      tasks: () => this.#agent.tasks,
-      router: this.#router,
-      clock,
-      logger,
-    });
-    return new ContainerApi(
-      host.containerRequests,
-      () =>
-        reportUsage(host.engine, this.#disk.monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
-      this.#isolator,
-      { images, jsonRoutes, router: this.#router, room: this.#guard.requests },
-    );
   }
 
   #createRouter({ clock, identity, logger, probePort }: WorkerOptions, kernel: Kernel): Router {
@@ -360,7 +343,8 @@ export class Worker {
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),
       }),
-      describePool: () => pool?.description ?? WITHOUT_POOL,
+      describePool: () => describePool(pool, options.peers?.problem),
+      replications: () => this.#volumes?.rounds.reports,
       protection: this.#protection,
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),
@@ -397,7 +381,7 @@ export class Worker {
       logs: this.#logs.keeper,
       onConnectLogs: (target) => this.#logs.publisher.connect(target),
       onConnectTunnel: (target) => this.#tunnels.connect(target),
-      ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
+      ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.server.connect(target) }),
       ...(this.#network && {
         networks: networkStateHandler(this.#network, this.attachments, router),
       }),

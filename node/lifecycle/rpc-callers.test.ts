@@ -28,10 +28,18 @@ import type { NodeLifecycle } from "./node-lifecycle.js";
 const OPEN = ["CertificateAuthority/GetRoot", "CertificateAuthority/ReportLocked"];
 /** Data is taken only on a stream that the manager has requested in the node's session. */
 const REQUESTED = ["Logs/Publish", "Tunnels/Open", "Volumes/Transfer"];
+/** Only a host with volumes answers these, and only for the peers in its assignments (`node/peer-server.test.ts`). */
+const FOR_PEERS = [
+  "Leases/RenewAtStandby",
+  "Rounds/Begin",
+  "Rounds/Commit",
+  "Rounds/Offer",
+  "Rounds/Poll",
+];
 const FOR_NODES = [
   ...OPEN,
   ...["Attachments/Attach", "Attachments/Detach", "Attachments/Observe"],
-  ...["CertificateAuthority/Issue", "Images/FindNamed"],
+  ...["CertificateAuthority/Issue", "Images/FindNamed", "Leases/RenewAtLeader"],
   ...["Dispatcher/Leave", "Dispatcher/Session", "Dispatcher/ShutDown"],
 ];
 const FOR_MANAGERS = [
@@ -73,7 +81,7 @@ const CALLERS: [string, (host: NodeLifecycle) => Promise<Caller>, string[]][] = 
 ];
 
 test("the table has every RPC", () => {
-  expect(METHODS.map(nameOf).sort()).toEqual([...FOR_MANAGERS, ...REQUESTED].sort());
+  expect(METHODS.map(nameOf).sort()).toEqual([...FOR_MANAGERS, ...REQUESTED, ...FOR_PEERS].sort());
 });
 
 test.each(CALLERS)("%s is refused all but its own RPCs", async (_, create, allowed) => {
@@ -81,7 +89,7 @@ test.each(CALLERS)("%s is refused all but its own RPCs", async (_, create, allow
   const caller = await create(host);
   const outcomes: Record<string, string> = {};
   const client = connectWithGrpc(host, caller);
-  for (const method of METHODS) {
+  for (const method of METHODS.filter((one) => !FOR_PEERS.includes(nameOf(one)))) {
     const error = await call(client, host, caller, method);
     if (!isRefusal(error, caller)) outcomes[nameOf(method)] = error?.message ?? "answered";
   }

@@ -14,6 +14,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { CopyOrder, NodeOrder } from "../../shared/model/volumes/volume-orders.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { NodeAgents } from "../../test/node-agents.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";
@@ -140,11 +141,42 @@ test.each<NodeOrder>([
   { kind: "discard", copy: COPY, holdId: "h1" },
   MOVE,
   { ...MOVE, holdId: "h1" },
+  { ...MOVE, isPooled: true },
+  { kind: "create", copy: COPY, labels: {}, isPooled: true },
+  { kind: "clone", snapshot: { key: "data@db.1", id: "s1" }, copy: COPY, labels: { a: "b" } },
+  { kind: "snapshot", copies: [{ key: "data", from: COPY, to: MOVE.to }] },
 ])("an order arrives unchanged: %j", async (order) => {
   const orders: unknown[] = [];
   carryOut = (one) => Promise.resolve(void orders.push(one));
   await access.carryOut(OTHER, order, { signal: NEVER });
   expect(orders).toEqual([order]);
+});
+
+test.each<NodeOrder>([
+  { kind: "moments" },
+  { kind: "drop-snapshots", key: "data" },
+  { kind: "round", receiverId: NODE, keys: ["data"] },
+  { kind: "round", receiverId: NODE, keys: ["data"], holdId: "h1" },
+  { kind: "take-over", revokedBy: "op", volumes: [{ key: "data", copyId: "c1", leaseId: "l1" }] },
+])("an order for the rounds arrives unchanged, and so does its answer: %j", async (order) => {
+  const volume = { key: "data", copyId: "c1", snapshotId: "s1" };
+  const moments = [{ volumes: [volume, { ...volume, leaseId: "l1" }], ageMs: 1.5 }];
+  const answer = { moments, transfers: [{ key: "new", bytes: 2 ** 40 }] };
+  const seen: unknown[] = [];
+  const standby = "node3" as NodeId;
+  await agents.serveVolumes(standby, {
+    content: node,
+    copies: { carryOut, finishRenames: () => Promise.resolve() },
+    holds: new VolumeHolds({ clock: new ManualClock() }),
+    rounds: {
+      carryOut(given) {
+        seen.push(given);
+        return Promise.resolve(answer);
+      },
+    },
+  });
+  await access.carryOut(standby, order, { signal: NEVER, onMoments: (got) => seen.push(got) });
+  expect(seen).toEqual([order, answer]);
 });
 
 test("a hold can be sealed only after its order", async () => {

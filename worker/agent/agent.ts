@@ -67,6 +67,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   /** Since when the host needs a reboot; undefined if it needs none. */
   readonly describePool?: () => PoolDescription;
   readonly rebootDueSince?: () => string | undefined;
+  /** The host's rounds and snapshots; undefined if it has none. */
+  readonly replications?: () => NodeDescription["Replications"];
   /** The host's local volumes, with their slots; undefined if not known. */
   readonly volumes?: () => ReportedVolumes | undefined;
   /** Describes the host's ports. */
@@ -340,6 +342,7 @@ export class Agent {
       disk: disk?.(),
       rebootDueSince: this.#options.rebootDueSince?.(),
       pool: this.#options.describePool?.(),
+      replications: this.#options.replications?.(),
       ports: ports?.(),
       volumes: volumes?.(),
       directoryUses: this.#directoryUses,

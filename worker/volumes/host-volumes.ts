@@ -34,6 +34,7 @@ interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "
 export function hostVolumes(options: HostVolumesOptions): {
   readonly content: VolumeContent;
   readonly copies: VolumeCopies;
+  readonly users: VolumeUsers;
 } {
   const { client, clock, confiner, dataDir, guard, keepLog, pool } = options;
   const { clusterId, hostname, nodeId } = options.identity;
@@ -48,5 +49,6 @@ export function hostVolumes(options: HostVolumesOptions): {
   return {
     content: new VolumeContent({ ...options, engine, copier }),
     copies: new VolumeCopies({ ...options, engine, copier, users }),
+    users,
   };
 }

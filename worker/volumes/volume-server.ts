@@ -16,7 +16,7 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
-import type { PoolOrder } from "../../shared/model/standby/standby-orders.js";
+import type { PoolOrder, ReplicationOrder } from "../../shared/model/standby/standby-orders.js";
 import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -33,6 +33,7 @@ import {
   type VolumeOrder,
   type VolumeReply,
 } from "../../shared/rpc/volumes-rpc.js";
+import type { HostRounds } from "./standby/host-rounds.js";
 import type { VolumeContent } from "./volume-content.js";
 import type { OrderSource, VolumeCopies } from "./volume-copies.js";
 import type { VolumeHolds } from "./volume-holds.js";
@@ -56,6 +57,8 @@ export interface VolumeServerOptions {
   readonly content: Pick<VolumeContent, "read" | "write" | "copy" | "remove" | "removeLeftovers">;
   readonly copies: Pick<VolumeCopies, "carryOut" | "finishRenames">;
   readonly holds: VolumeHolds;
+  /** Absent if the host replicates no volumes. */
+  readonly rounds?: Pick<HostRounds, "carryOut">;
   readonly trust: Extract<ClientTrust, { kind: "member" }>;
   readonly clock: Clock;
   readonly random: Random;
@@ -119,7 +122,7 @@ export class VolumeServer {
     const first = await orders.next();
     if (first.done === true) return;
     // The clean-up at the start would take this order's container for a leftover.
-    await this.#cleaned;
+    if (first.value.kind !== "moments") await this.#cleaned;
     const failure = await this.#execute(first.value, { address, orders, stream });
     stream.send({ kind: "done", ...(failure && { failure }) });
     // The manager ends the stream once it has the answer.
@@ -166,7 +169,8 @@ export class VolumeServer {
         case "moments":
         case "round":
         case "take-over":
-          throw new FailedPreconditionError("this host replicates no volumes");
+          await this.#replicate(order, exchange);
+          return undefined;
         case "content":
         case "end":
           throw new InvalidArgumentError(`unexpected order for a volume: ${order.kind}`);
@@ -200,6 +204,16 @@ export class VolumeServer {
         : cause;
     });
     if (latest !== undefined) stream.send({ kind: "progress", progress: latest });
+  }
+
+  async #replicate(order: ReplicationOrder, { stream }: Exchange): Promise<void> {
+    const { rounds } = this.#options;
+    if (rounds === undefined) throw new FailedPreconditionError("this host replicates no volumes");
+    const onProgress = (progress: CopyProgress): void => {
+      if (stream.backlog === 0) stream.send({ kind: "progress", progress });
+    };
+    const answer = await rounds.carryOut(order, onProgress, stream.ended);
+    if (answer !== undefined) stream.send({ kind: "moments", ...answer });
   }
 
   #connect(streamId: string, { address, stream }: Exchange): Promise<Duplex> {

@@ -25,6 +25,7 @@ export interface DescriptionOverrides {
   readonly disk?: DiskDescription | undefined;
   readonly rebootDueSince?: string | undefined;
   readonly pool?: PoolDescription | undefined;
+  readonly replications?: NodeDescription["Replications"];
   readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
   readonly directoryUses?: readonly DirectoryUse[];
@@ -43,6 +44,7 @@ export function overrideDescription(
     ports,
     rebootDueSince,
     release,
+    replications,
     tls,
     volumes,
   }: DescriptionOverrides,
@@ -55,6 +57,7 @@ export function overrideDescription(
     ...(rebootDueSince !== undefined && { RebootDueSince: rebootDueSince }),
     ...(ports !== undefined && { Ports: ports }),
     ...(pool !== undefined && { Pool: pool }),
+    ...(replications !== undefined && { Replications: replications }),
     ...volumes,
     ...(directoryUses.length > 0 && { DirectoryUses: [...directoryUses] }),
     ...(tls !== undefined && { TLSInfo: tls }),

@@ -16,10 +16,14 @@ import { type PoolContent, snapshotDirectory, snapshotPath } from "./core/layout
 import type { Freezer, FrozenCopy } from "./freezer.js";
 import { type AttachedPool, type PoolMount, readContent } from "./pool-mount.js";
 import type { PoolSpace } from "./pool-space.js";
-import type { Snapshots, WantedSnapshot } from "./snapshots.js";
+import { type Snapshots, UnusableParentError, type WantedSnapshot } from "./snapshots.js";
 
 /** A full pool still takes a snapshot this often. What a user deletes is freed only when the snapshot before goes. */
 const FULL_PERIOD_MS = MINUTE_MS;
+
+/** What `btrfs receive` prints if it lacks the parent, or if the parent is not what the sender has. */
+const PARENT_FAILURE =
+  /cannot find parent subvolume|cannot find source subvol|did not find source subvol|ERROR: (?:unlink|rename|link|rmdir|mkdir|cannot open) .*(?:No such file or directory|File exists|Directory not empty)/;
 
 interface BtrfsSnapshotsOptions {
   readonly engine: VolumeEngine;
@@ -197,6 +201,8 @@ export class BtrfsSnapshots implements Snapshots {
         await work(pool, pipes, transfer.signal);
       } catch (error) {
         transfer.signal.throwIfAborted();
+        if (error instanceof FailedPreconditionError && PARENT_FAILURE.test(error.message))
+          throw new UnusableParentError(error.message, { cause: error });
         throw error;
       } finally {
         peer.off("error", fail).off("close", onClose);
