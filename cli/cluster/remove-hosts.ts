@@ -82,7 +82,7 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
     await drain.empty(plan);
     if (!options.discardVolumes) await drain.waitForOtherMembers(plan);
     // A task may have created a volume since, or another replica may have failed.
-    const problems = await checkVolumes({ ...(await drain.plan()), Moves: [] });
+    const problems = await checkVolumes({ ...(await drain.plan()), Moves: [], Switches: [] });
     if (problems.length > 0)
       throw new PartialFailureError([
         ...problems,
@@ -146,9 +146,9 @@ function needsForce(leaving: readonly NamedHost[], rest: Rest): string[] {
 async function volumeProblems(
   managers: Managers,
   ids: readonly string[],
-  { Members, Moves, UnconfirmedMembers = [] }: DrainPlan,
+  { Members, Moves, Switches = [], UnconfirmedMembers = [] }: DrainPlan,
 ): Promise<string[]> {
-  const safe = [...Members.map(({ Key }) => Key), ...Moves.flatMap(({ Keys }) => Keys)];
+  const safe = [...Members.map(({ Key }) => Key), ...[...Moves, ...Switches].flatMap(({ Keys }) => Keys)];
   const all = await managers.request("GET /skep/v1/volumes");
   const reasons = UnconfirmedMembers.filter(({ Key }) => !safe.includes(Key)).map(
     ({ Key, Reason }) => `the other replicas may lack data of the volume ${Key}: ${Reason}`,

@@ -41,6 +41,10 @@ export type HandoverRequest = Static<typeof HandoverRequest>;
 export interface DrainPlan {
   readonly Services: readonly DrainedService[];
   readonly Moves: readonly PlannedMove[];
+  /** The sets with a standby, which any drain moves. Managers before release 0.6.0 leave it out. */
+  readonly Switches?: readonly PlannedMove[];
+  /** The standbys of the whole cluster that are yet to catch up, in one sentence for each set. */
+  readonly LateStandbys?: readonly string[];
   readonly Members: readonly MemberVolume[];
   /** Managers of release 0.4.0 leave it out. */
   readonly UnconfirmedMembers?: readonly UnconfirmedMember[];
@@ -73,7 +77,7 @@ export interface DrainedTask {
   readonly Reason?: string;
 }
 
-/** The move of one group of volumes. */
+/** The move of one group of volumes, or of one set. */
 export interface PlannedMove {
   readonly Keys: readonly string[];
   readonly FromID: string;

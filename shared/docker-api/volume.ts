@@ -100,6 +100,12 @@ export interface RevertPlan extends OperationPreview {
     readonly NodeID: string;
     readonly Hostname: string;
   };
+  /** The standby on which the services start. It has no age while its rounds are on time. */
+  readonly Standby?: {
+    readonly NodeID: string;
+    readonly Hostname: string;
+    readonly AgeSeconds?: number;
+  };
   /** The kept backup that overwrites replicated or shared data. */
   readonly Backup?: ShownSnapshot;
 }

@@ -57,7 +57,13 @@ const PART = {
 /** A copy that an operation builds, or returns to. `source` says where its content comes from. */
 export const Part = Type.Union([
   Type.Object({ ...PART, source: choice("backup"), snapshotId: Text }),
-  Type.Object({ ...PART, source: choice("current", "kept") }),
+  Type.Object({ ...PART, source: choice("kept", "standby") }),
+  /** `via`: the copy is a clone, of the last round to another node or of a snapshot on its own. Otherwise rsync fills it. */
+  Type.Object({
+    ...PART,
+    source: choice("current"),
+    via: Type.Optional(choice("rounds", "snapshot")),
+  }),
 ]);
 export type Part = Static<typeof Part>;
 
@@ -142,6 +148,11 @@ const REVOCATION = {
   revokes: Type.Optional(TextList),
 };
 
+const STANDBY_CHOICE = {
+  /** The source is the standby on the operation's node. It has all volumes of a set, which may be several groups. */
+  fromStandby: Type.Optional(Flag),
+};
+
 /** The phases of an operation that overwrites replicated or shared data. */
 const OVERWRITING = {
   /** The beginning of the id of the snapshot to write. The operation stores its choice here. */
@@ -174,7 +185,7 @@ const BACKUP = {
 export const LocalBackup = Type.Object({
   ...BACKUP,
   ...LOCAL,
-  /** The copies of the volumes whose policy stops their services. They are planned before `momentMs`. */
+  /** The copies of the volumes that are pooled, or whose policy stops their services. They are planned before `momentMs`. */
   parts: Type.Optional(Type.Array(Part)),
   ...MINIMUMS,
   stop: Type.Optional(Stop),
@@ -207,13 +218,14 @@ export const LocalRestore = Type.Object({
 });
 export type LocalRestore = Static<typeof LocalRestore>;
 
-/** The restore of a whole group that its policy began, because its node is lost. */
+/** The restore of whole groups that their policy began, because their node is lost. */
 export const Recovery = Type.Object({
   ...COMMON,
   ...LOCAL,
   operation: choice("restore"),
   by: choice("recovery"),
   nodeId: NodeIdText,
+  ...STANDBY_CHOICE,
   ...REVOCATION,
   ...REPLACEMENT,
 });
@@ -239,8 +251,8 @@ const REVERT = {
   copy: Type.Optional(Text),
 };
 
-/** Returns to kept copies. */
-export const LocalRevert = Type.Object({ ...REVERT, ...LOCAL, ...REVOCATION, ...REPLACEMENT });
+/** Returns to kept copies, or goes on with the standby of a lost primary. */
+export const LocalRevert = Type.Object({ ...REVERT, ...LOCAL, ...STANDBY_CHOICE, ...REVOCATION, ...REPLACEMENT });
 export type LocalRevert = Static<typeof LocalRevert>;
 
 /** Returns to the backup that a restore took before it overwrote the data. */

@@ -45,6 +45,8 @@ export const VolumeCopy = Type.Object({
     /** The id of the snapshot, the host name of the original, or the number of the release that it precedes. */
     from: Type.Optional(Text),
     operationId: Type.Optional(Text),
+    /** Present if the copy is the clone of a standby, with the time of its content. `from` is the lost primary. */
+    momentMs: Type.Optional(Type.Number()),
   }),
   /**
    * Copies that descend from each other share it, and an empty start begins a new one. Backups displace
@@ -55,6 +57,8 @@ export const VolumeCopy = Type.Object({
   restoredMs: Type.Optional(Type.Number()),
   /** When it stopped being current. Copies that were replaced together have the same time. */
   replacedAtMs: Type.Optional(Type.Number()),
+  /** A standby has replaced it, and lacks what was written to it since this time. */
+  unsentSinceMs: Type.Optional(Type.Number()),
   /** When an operation made it current although a restored state still awaited nodes. Their copies do not replace it. */
   chosenAtMs: Type.Optional(Type.Number()),
   /**

@@ -95,7 +95,16 @@ export class Drain {
     return plan;
   }
 
-  /** Resolves once the nodes run no task. */
+  /** Resolves once all standbys of the cluster are current, so that the loss of a host during the drain costs seconds. */
+  async waitForStandbys(): Promise<void> {
+    const wait = { ...this.#wait, pollMs: PLAN_POLL_MS, step: "waiting for the standbys" };
+    await this.#progress.waitUntil(wait, async () => {
+      const { LateStandbys: [late] = [] } = await this.plan();
+      return late && `${late}\n--force goes on despite that.`;
+    });
+  }
+
+  /** Resolves once the nodes run no task, and their volumes with a standby have moved. */
   async empty({ Moves }: DrainPlan): Promise<void> {
     const body = drainRequest(this.#options);
     if (Moves.length > 0) await this.#drainWithVolumes();

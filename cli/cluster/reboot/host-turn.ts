@@ -73,7 +73,12 @@ export async function takeTurn(context: TurnContext): Promise<void> {
 async function drainHost(context: TurnContext): Promise<RebootTurn> {
   const { announce, drain, force, lease, managers, node } = context;
   await wait(context, "waiting", () => managersProblem(context));
-  const plan = await drain.feasiblePlan();
+  let plan = await drain.feasiblePlan();
+  // In a turn that is continued, the standby that is missing may be this host.
+  if (plan.LateStandbys?.length && !force && lease.progress.Turn === undefined) {
+    await drain.waitForStandbys();
+    plan = await drain.feasiblePlan();
+  }
   announce(plan);
   const { Spec } = await managers.request("GET /nodes/:id", { id: node.ID });
   const services = await managers.request("GET /services", { query: { status: true } });

@@ -10,8 +10,16 @@ import type { FlagValues } from "../../flags/flag.js";
 import { unless } from "../../optional-answer.js";
 import { DETACH_FLAG, printWarnings, report } from "../backup/follow.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
+import { toggle } from "../../flags/numbers.js";
+import { formatDuration } from "../../../shared/core/format-duration.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 
-const CHOICE = { ...COPY_FLAG, ...NODE_FLAG };
+const CHOICE = {
+  ...COPY_FLAG,
+  ...NODE_FLAG,
+  standby: toggle("Start the standby of a volume whose node is down, however old it is"),
+};
 
 export const revertCommand = defineCommand({
   name: "revert",
@@ -22,13 +30,19 @@ export const revertCommand = defineCommand({
   destroys: true,
   flags: { ...CHOICE, ...DETACH_FLAG, ...YES_FLAG },
   async run(context, { flags, args: [name = ""] }) {
-    const plan = shouldConfirm(context, flags)
-      ? await confirmRevert(context, name, flags)
-      : undefined;
+    const isConfirmed = shouldConfirm(context, flags);
+    const plan = isConfirmed || flags.standby ? await readPlan(context, name, flags) : undefined;
+    // A manager of an earlier release would ignore the choice, and return to a kept copy.
+    if (flags.standby && plan?.Standby === undefined)
+      throw new FailedPreconditionError("the manager's release has no standbys: upgrade it first");
+    printWarnings(context, plan?.Warnings ?? []);
+    if (isConfirmed)
+      await confirm(context, `${printable(describeRevert(name, plan))} Continue?`, "nothing was reverted");
     // The request names the copy that the user has agreed to, although another may be the last by now.
     const query = {
       copy: plan?.Copy?.ID ?? plan?.Backup?.ID ?? flags.copy,
       node: plan?.Copy?.NodeID ?? flags.node,
+      standby: flags.standby,
     };
     const begun = await explainMissingVolumeRoute(
       "revert a volume",
@@ -40,27 +54,28 @@ export const revertCommand = defineCommand({
 });
 
 /** @returns undefined if the manager's release has no plans of reverts */
-async function confirmRevert(
+async function readPlan(
   context: CommandContext,
   name: string,
-  { copy, node }: FlagValues<typeof CHOICE>,
+  { copy, node, standby }: FlagValues<typeof CHOICE>,
 ): Promise<RevertPlan | undefined> {
-  const plan = await unless(
+  return await unless(
     "unknown-route",
     context.client.request("GET /skep/v1/volumes/:id/revert/plan", {
       id: name,
-      query: { copy, node },
+      query: { copy, node, standby },
     }),
   );
-  printWarnings(context, plan?.Warnings ?? []);
-  const effect = printable(describeRevert(name, plan));
-  await confirm(context, `${effect} Continue?`, "nothing was reverted");
-  return plan;
 }
 
 function describeRevert(name: string, plan: RevertPlan | undefined): string {
-  const { Backup, Copy, Volumes = [name] } = plan ?? {};
+  const { Backup, Copy, Standby, Volumes = [name] } = plan ?? {};
   const names = Volumes.join(", ");
+  if (Standby !== undefined) {
+    const { AgeSeconds: seconds, Hostname: host } = Standby;
+    const age = seconds === undefined ? "a few seconds" : formatDuration(seconds * SECOND_MS);
+    return `This starts the tasks of ${names} on the standby on ${host}, which is ${age} old. What was written since stays only on the node that is down.`;
+  }
   if (Copy !== undefined)
     return `This stops the tasks of ${names}, and starts them on the copy ${Copy.Name} on ${Copy.Hostname}. What was written since stays only in kept copies.`;
   if (Backup !== undefined)

@@ -42,7 +42,7 @@ export const nodeRoutes: readonly Route[] = [
     handle: async (request, context) => {
       const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
       return await readCommitted(context, (view, manager) =>
-        selectNodes(view, filters).map((node) => showNodeOf(view, manager, node)),
+        selectNodes(view, filters).map((node) => showNodeOf(view, manager, node, context.clock.wallMs())),
       );
     },
   }),
@@ -52,7 +52,7 @@ export const nodeRoutes: readonly Route[] = [
     handle: async (request, context) =>
       await readCommitted(context, (view, manager) => {
         const node = findNode(view, pathId(request));
-        return showNodeOf(view, manager, node);
+        return showNodeOf(view, manager, node, context.clock.wallMs());
       }),
   }),
 
@@ -111,11 +111,11 @@ export const nodeRoutes: readonly Route[] = [
   }),
 ];
 
-function showNodeOf(view: StoreView, manager: ApiManager, node: Node): ShownNode {
+function showNodeOf(view: StoreView, manager: ApiManager, node: Node, atMs: number): ShownNode {
   const status = manager.managerStatus(node.id);
   return showNode(node, {
     status,
     whyNotReplacing: manager.whyNotReplacing(node),
-    drainWaits: drainWaits(view, node),
+    drainWaits: drainWaits(view, node, atMs),
   });
 }

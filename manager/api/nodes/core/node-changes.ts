@@ -22,6 +22,7 @@ import { minimumViolations } from "../../../orchestration/orchestrator/core/avai
 import type { Change } from "../../../store/core/change.js";
 import { hasOtherHolder } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { describeSwitches } from "../../../scheduling/volumes/core/volume-switches.js";
 
 /**
  * @throws MalformedRequestError for an unknown or missing role or availability; Docker has no
@@ -92,8 +93,9 @@ function withDrain(
 }
 
 /** Lists the reasons why the drain of a node cannot stop all of its tasks now. */
-export function drainWaits(view: StoreView, node: Node): string[] {
-  return isDrained(node) ? minimumViolations(view, view.tasksOfNode(node.id)) : [];
+export function drainWaits(view: StoreView, node: Node, atMs: number): string[] {
+  if (!isDrained(node)) return [];
+  return [...minimumViolations(view, view.tasksOfNode(node.id)), ...describeSwitches(view, node, atMs)];
 }
 
 /** @throws FailedPreconditionError a service needs the node's tasks for its minimum */

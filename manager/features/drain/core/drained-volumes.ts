@@ -29,6 +29,7 @@ import { chooseTarget } from "../../volumes/operations/core/nodes/choose-node.js
 import { describeOptions } from "../../volumes/operations/core/steps/sources.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
 import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
+import { drainedStandbys } from "./drained-standbys.js";
 
 export interface DrainedVolumes {
   readonly moves: PlannedMove[];
@@ -58,7 +59,8 @@ export function drainedVolumes(
     ...runningOperations(view, "drain").flatMap(({ drain }) => drain?.Nodes ?? []),
   ];
   const others = view.nodes().filter(({ id }) => !leavingIds.includes(id));
-  const seen = new Set<string>();
+  // The drain itself moves these.
+  const seen = new Set(drainedStandbys(view, nodes).switches.flatMap(({ Keys }) => Keys));
   for (const volume of allVolumes(view)) {
     const home = nodes.find(({ id }) => id === currentCopy(volume)?.nodeId);
     if (home === undefined || seen.has(volume.key)) continue;

@@ -25,6 +25,7 @@ import { Head } from "../../../store/core/head.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { drainedVolumes } from "./drained-volumes.js";
 import { dryRunDrain, readySlots } from "./dry-run-drain.js";
+import { drainedStandbys, lateStandbys } from "./drained-standbys.js";
 
 /**
  * Yields wherever the caller may pause. `view` may change after the first step.
@@ -48,6 +49,7 @@ export function* predictDrain(
     .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
     .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
   const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
+  const standbys = drainedStandbys(before, nodes);
   const simulation = new SimulatedState(new Head(before), time, features);
   const { view: after } = simulation;
   const lasting = services
@@ -55,22 +57,30 @@ export function* predictDrain(
     .map(({ id }) => id);
   const interrupted = yield* dryRunDrain(simulation, nodes, lasting, request);
 
+  // The dry run has no moves, so the tasks that a switch would stop still run in it.
+  const isSwitched = (task: Task): boolean =>
+    (standbys.switched.has(task.id) || (standbys.refusals.has(task.id) && carried.has(task.id))) &&
+    (request.IgnoreMinAvailable === true || minimumViolations(after, [task]).length === 0);
   const Services = services.map((service): DrainedService => {
     const { frame, id } = service;
     const own = leaving.filter(({ serviceId }) => serviceId === id);
     const Tasks = own.map((task): DrainedTask => {
       const Name = taskName(before, task);
       const fate = fateOf(after, service, task);
-      return fate.Outcome === "waits" && carried.has(task.id)
+      const isCarried = fate.Outcome === "waits" && carried.has(task.id);
+      return isCarried || (isSwitched(task) && ["waits", "blocks"].includes(fate.Outcome))
         ? { Name, ...moveOf(before, task) }
         : { Name, ...fate };
     });
     const working = readySlots(before, id);
     const following = own
-      .filter((task) => carried.has(task.id))
+      .filter((task) => carried.has(task.id) || isSwitched(task))
       .map(slotKey)
       .filter((slot) => working.has(slot));
     const After = new Set([...readySlots(after, id), ...following]).size;
+    const switching = own.filter(isSwitched).map(slotKey);
+    const isInterrupted =
+      interrupted.has(id) || (working.size > 0 && [...working].every((slot) => switching.includes(slot)));
     const primaryId = primaryOf(before, id)?.id;
     return {
       ID: id,
@@ -78,14 +88,22 @@ export function* predictDrain(
       Tasks,
       After,
       HasPrimary: own.some((task) => task.id === primaryId),
-      ...(interrupted.has(id) && { Interruption: After === 0 ? "lasting" : "brief" }),
+      ...(isInterrupted && { Interruption: After === 0 ? "lasting" : "brief" }),
     };
   });
   const blocked = leaving.filter(
-    ({ id, serviceId }) => lasting.includes(serviceId) && isActive(after.task(id)),
+    (task) => lasting.includes(task.serviceId) && isActive(after.task(task.id)) && !isSwitched(task),
   );
-  const Obstacles = [...refusals, ...blocked.map((task) => obstacleOf(after, task))];
-  return { Services, Moves: moves, Members: members, UnconfirmedMembers: unconfirmed, Obstacles };
+  const obstacles = blocked.map((task) => obstacleOf(after, task, standbys.refusals.get(task.id)));
+  return {
+    Services,
+    Moves: moves,
+    Switches: standbys.switches,
+    LateStandbys: lateStandbys(before),
+    Members: members,
+    UnconfirmedMembers: unconfirmed,
+    Obstacles: [...refusals, ...obstacles],
+  };
 }
 
 function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTask, "Name"> {
@@ -106,10 +124,13 @@ function moveOf(view: StoreView, task: Task): Omit<DrainedTask, "Name"> {
   return { Outcome: "moves", ...(losses.length > 0 && { Reason: losses.join(", ") }) };
 }
 
-function obstacleOf(after: StoreView, task: Task): string {
+/** @param refusal why the task's volumes cannot move to their standby */
+function obstacleOf(after: StoreView, task: Task, refusal: string | undefined): string {
   const [name, [minimum]] = [taskName(after, task), minimumViolations(after, [task])];
   if (minimum !== undefined)
     return `${name} cannot stop: ${minimum}\nWait for tasks that are starting, repair or add one on another node, or give --ignore-min-available.`;
+  if (refusal !== undefined)
+    return `${name} runs until its volumes have moved to their standby, but ${refusal}\nMake room for it, or give --deadline.`;
   const reason = successorOf(after, task)?.status.error ?? "it may not become ready";
   return `${name} stops only once its replacement runs: ${reason}\nMake room for it, or give --deadline.`;
 }

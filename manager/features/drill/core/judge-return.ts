@@ -20,7 +20,7 @@ import {
   mountedCopies,
 } from "../../../scheduling/volumes/core/model/anonymous-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { recoveryOf } from "../../volumes/operations/core/replace/recovery.js";
+import { recoveryOf } from "../../volumes/operations/core/replace/recovery-outlook.js";
 import { KEEP_DATA } from "./remedies.js";
 import type { ServiceFacts } from "./service-facts.js";
 import type { SimulatedLoss } from "./simulated-loss.js";
@@ -110,7 +110,7 @@ function slowestRestore(loss: SimulatedLoss, tasks: readonly LostTask[]): Restor
 /** The loss is the age of the backups that the recovery would choose, which need not be the newest backups. */
 function restoreOf({ after, atMs }: SimulatedLoss, key: string): Restore | undefined {
   const recovery = recoveryOf(after, key);
-  if (recovery.kind === "waits") return undefined;
+  if (recovery.kind !== "recovers") return undefined;
   const snapshots = recovery.backups.map(({ snapshot }) => snapshot);
   const takenMs = Math.min(...snapshots.map((snapshot) => snapshot.atMs));
   const { size, unit } = inLargestUnit(snapshots.reduce((sum, { bytes }) => sum + bytes, 0));

@@ -25,7 +25,7 @@ import {
 import { parseSlot } from "../../../scheduling/volumes/core/model/mounts.js";
 import { tieOfSlot } from "../../../scheduling/volumes/core/volume-node.js";
 import { missingEvidence } from "../../drain/core/replica-evidence.js";
-import { recoveryOf } from "../../volumes/operations/core/replace/recovery.js";
+import { recoveryOf } from "../../volumes/operations/core/replace/recovery-outlook.js";
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";

@@ -4,7 +4,7 @@ import type { LostVolume } from "../../../../shared/docker-api/drill.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { recoveryOf } from "../../volumes/operations/core/replace/recovery.js";
+import { recoveryOf } from "../../volumes/operations/core/replace/recovery-outlook.js";
 
 /** Only a current copy is shown with its last backup, because a kept copy has other content than the volume's backups. */
 export function lostVolume(copy: ClusterVolume): LostVolume {
@@ -22,5 +22,6 @@ export function predictRecovery(
   if (recovery.kind === "waits") return { NoRecovery: recovery.reason };
   const node = view.node(recovery.nodeId);
   const To = node ? nodeHostname(node) : recovery.nodeId;
-  return { Recovery: { After: recovery.afterMs * NS_PER_MS, To } };
+  const afterMs = recovery.kind === "recovers" ? recovery.afterMs : 0;
+  return { Recovery: { After: afterMs * NS_PER_MS, To } };
 }

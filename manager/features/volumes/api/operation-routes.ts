@@ -30,7 +30,7 @@ import { CANCEL_LIMIT_MS } from "../operations/core/distributed/restore.js";
 import type { OperationRequest } from "../operations/core/operation-request.js";
 import { planAssignment } from "../operations/core/user-requests/assign-copy.js";
 import type { CopyChoice } from "../operations/core/user-requests/choose-copy.js";
-import { copyToRevertTo, volumeToMove } from "../operations/core/user-requests/choose-volume.js";
+import { copyToRevertTo, type RevertChoice, standbyToMoveTo, volumeToMove } from "../operations/core/user-requests/choose-volume.js";
 import { planRevert } from "../operations/core/user-requests/plan-revert.js";
 import { beginOperation, cancelOperation } from "../operations/requests.js";
 import { write } from "../operations/write-step.js";
@@ -47,7 +47,7 @@ export const volumeOperationRoutes: readonly Route[] = [
 
   route("POST /skep/v1/volumes/:id/move", {
     summary:
-      "Begin a move, or get the running one: `?to=N&node=N&stop=1`; `ID` is empty if the volume is there",
+      "Begin a move, or get the running one: `?to=N&node=N&stop=1`, by default to the standby; `ID` is empty if the volume is there",
     role: "admin",
     isRepeatable: true,
     handle: async (request, context) => {
@@ -60,18 +60,20 @@ export const volumeOperationRoutes: readonly Route[] = [
     summary: "The volumes, the warnings, and the copy or backup of a revert",
     role: "admin",
     handle: async (request, context) =>
-      await readCommitted(context, (view) => showRevertPlan(planRevert(view, choiceOf(request)))),
+      await readCommitted(context, (view) =>
+        showRevertPlan(planRevert(view, revertChoiceOf(request)), context.clock.wallMs()),
+      ),
   }),
 
   route("POST /skep/v1/volumes/:id/revert", {
-    summary: "Return to a kept copy: `?copy=ID&node=N`",
+    summary: "Return to a kept copy: `?copy=ID&node=N`; or start the standby: `?standby=1`",
     role: "admin",
     isRepeatable: true,
     handle: async (request, context) => {
       const operation = "revert";
       const volume = pathId(request);
       return await writeOnce(request, context, { operation, volume }, (tx) =>
-        begin(tx, { operation, ...copyToRevertTo(tx.view, choiceOf(request)) }, context.random),
+        begin(tx, { operation, ...copyToRevertTo(tx.view, revertChoiceOf(request)) }, context.random),
       );
     },
   }),
@@ -132,6 +134,10 @@ export function choiceOf(request: RequestWithId): CopyChoice {
     node: queryText(request, "node"),
     copy: queryText(request, "copy"),
   };
+}
+
+function revertChoiceOf(request: RequestWithId): RevertChoice {
+  return { ...choiceOf(request), standby: queryFlag(request, "standby") };
 }
 
 export function begin(
@@ -197,28 +203,28 @@ function keysOf(view: StoreView, reference: string): string[] {
 function move(tx: Transaction, request: RequestWithId, random: Random): BegunOperation {
   const { view } = tx;
   const to = queryText(request, "to") ?? "";
-  if (to === "") throw new MalformedRequestError("a move needs its node: ?to=NODE");
-  const target = findNode(view, to);
+  const named = to === "" ? undefined : findNode(view, to);
   const key = volumeToMove(
     view,
     { volume: pathId(request), node: queryText(request, "node") },
-    target,
+    named,
   );
   const running = blockingOperationOf(view, key);
+  const targetId = named?.id ?? standbyToMoveTo(view, key);
   const override = queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true };
-  if (running?.operation === "move" && running.nodeId === target.id) {
+  if (running?.operation === "move" && running.nodeId === targetId) {
     if (override) write(tx, { operation: { ...running, ...override } });
     return { ID: running.id, Volumes: running.volumes };
   }
   const group = groupOf(view, key);
-  if (running === undefined && group.every((volume) => homeOf(view, volume)?.id === target.id))
+  if (running === undefined && group.every((volume) => homeOf(view, volume)?.id === targetId))
     return { ID: "", Volumes: group.map((volume) => volume.key) };
   return begin(
     tx,
     {
       operation: "move",
       volumes: [key],
-      nodeId: target.id,
+      nodeId: targetId,
       mayStop: queryFlag(request, "stop"),
       ...override,
     },

@@ -15,9 +15,12 @@ import type { BackupStorage } from "../backups/backup-storage.js";
 import type { Answer, Effect } from "./core/step.js";
 import { type NodeVolumes, readMoments } from "./transport/node-volumes.js";
 import { showSettings } from "./write-step.js";
+import { within } from "../../../../shared/async/time-limit.js";
 
 /** Each report is an entry of the replicated log. */
 const PROGRESS_PERIOD_MS = SECOND_MS;
+/** A node answers from its memory, and is asked again after a failure. */
+const MOMENTS_LIMIT_MS = 3 * SECOND_MS;
 
 export interface EffectOptions {
   readonly store: StoreAccess;
@@ -36,7 +39,7 @@ export async function carryOut(
   signal: AbortSignal,
   operationId: string,
 ): Promise<Answer> {
-  const { nodes, rooms, storage, store } = options;
+  const { clock, nodes, rooms, storage, store } = options;
   if (effect.kind === "close") {
     await storage.close(operationId, signal);
     return {};
@@ -51,7 +54,9 @@ export async function carryOut(
     case "order":
       return giveOrder(options, effect, signal, operationId);
     case "moments":
-      return { received: await readMoments(nodes, effect.nodeId, signal) };
+      return await within({ clock, signal }, MOMENTS_LIMIT_MS, "reading the moments", async (limited) => ({
+        received: await readMoments(nodes, effect.nodeId, limited.signal),
+      }));
     case "room":
       return { room: (await rooms.read(effect, signal))?.Volumes };
     case "size":

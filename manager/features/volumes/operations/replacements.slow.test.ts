@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { N1, N2, OperationWorld, type Policies } from "../../../../test/backups/operation-world.js";
-import { recoveryOf } from "./core/replace/recovery.js";
+import { recoveryOf } from "./core/replace/recovery-outlook.js";
 import { cancelOperation } from "./requests.js";
 
 const KEEP = { keep: "all" };

@@ -15,10 +15,11 @@ import { putRepository, putVolume } from "../records/write-volumes.js";
 import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
 import type { Writes } from "./core/step.js";
+import { lostTaskChanges } from "../../../orchestration/orchestrator/core/evictions.js";
 
 export function write(
   tx: Transaction,
-  { ended, logs = [], operation, repository, restoredCopy, volumes = [] }: Writes,
+  { ended, evictions = [], logs = [], operation, repository, restoredCopy, volumes = [] }: Writes,
 ): void {
   if (repository !== undefined) putRepository(tx, repository);
   for (const volume of volumes)
@@ -29,6 +30,8 @@ export function write(
     else putVolume(tx, { ...volumeOf(tx.view, key), backups });
   }
   if (operation !== undefined) putOperation(tx, operation);
+  for (const { successorId, taskId } of evictions)
+    for (const change of lostTaskChanges(tx.view, taskId, successorId, tx.atMs)) tx.apply(change);
   if (restoredCopy !== undefined) tx.apply(keepAsRestoredCopy(tx.view, restoredCopy));
   if (ended !== undefined) removeRecord(tx, "volume-operation", ended.id);
   if (ended?.operation === "set-up") removeRepository(tx, "next");

@@ -1,9 +1,9 @@
 /**
  * Evicts tasks from a node whose capacity shrank, for example after a hardware change: the newest
- * tasks go until the rest fits.
+ * tasks go until the rest fits. An operation on volumes evicts the tasks of a lost node.
  */
 import { isCanary } from "../../../../shared/model/canary.js";
-import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
@@ -12,6 +12,8 @@ import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { moveAway } from "./repair-slot.js";
 import { type PlanTime, ServiceContext } from "./service-context.js";
 import { slotKey, slotOf, tasksOfSlot } from "./slot.js";
+import type { Change } from "../../../store/core/change.js";
+import { actionChanges } from "./action-changes.js";
 
 export interface Eviction {
   readonly serviceId: ServiceId;
@@ -38,6 +40,24 @@ export function planEvictions(view: StoreView, nodeId: NodeId, time: PlanTime): 
       evictions.push({ serviceId, action });
   }
   return { evictions, outcome: excess.length === 0 ? "fits" : "retry" };
+}
+
+/**
+ * Shuts down a task of a lost node, and gives it a successor as the orchestrator would. An operation does that in the
+ * command that takes the task's volumes elsewhere, so that no assignments want the task to run on an outdated copy.
+ */
+export function lostTaskChanges(
+  view: StoreView,
+  taskId: TaskId,
+  successorId: TaskId,
+  atMs: number,
+): Change[] {
+  const task = view.task(taskId);
+  const service = task && view.service(task.serviceId);
+  if (task === undefined || service === undefined) return [];
+  const context = new ServiceContext(view, service, { atMs, nowMs: 0 }, new Map());
+  const [action = { kind: "stop-task", taskId } as const] = evict(task, context);
+  return actionChanges(view, action, { serviceId: service.id, atMs, newTaskId: () => successorId });
 }
 
 function evict(task: Task, context: ServiceContext): readonly Action[] {

@@ -50,6 +50,8 @@ const PEER_WAIT_MS = 100;
 const DEPENDENCY_WAIT_MS = 1_000;
 /** A task that its deployment holds polls more often, because its service is down meanwhile. */
 const DEPLOYMENT_WAIT_MS = 100;
+/** A task on a drained node polls too, because its volumes stay if the other nodes are drained or lost too. */
+const SWITCH_WAIT_MS = 1_000;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -204,7 +206,8 @@ function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
     case "leaving":
       return moveAway(task, slot, context);
     case "eligible":
-      return task.desired === "ready" ? startOrWait(task, slot, context) : NO_REPAIR;
+      if (task.desired === "ready") return startOrWait(task, slot, context);
+      return context.awaitsSwitch(task) ? { actions: [], wakeInMs: SWITCH_WAIT_MS } : NO_REPAIR;
   }
 }
 

@@ -45,6 +45,7 @@ import {
   type RestartDecision,
 } from "./restart.js";
 import { type Slot, slotKey } from "./slot.js";
+import { awaitsSwitch } from "../../../scheduling/volumes/core/volume-switches.js";
 
 /** Time of the plan on both clocks. */
 export interface PlanTime {
@@ -199,8 +200,15 @@ export class ServiceContext {
     if (eligibility === "eligible" && waitsForNetwork(task, node) && this.#canStartElsewhere(task))
       return "leaving";
     if (eligibility === "leaving" && outlastsDrain(this.service.frame)) return "eligible";
+    if (eligibility === "leaving" && this.awaitsSwitch(task)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
+  }
+
+  /** Whether the task's node is drained, and the task runs there until a move takes its volumes to their standby. */
+  awaitsSwitch(task: Task): boolean {
+    if (!this.#factsOf(task.revision).hasVolumes) return false;
+    return awaitsSwitch(this.view, task, this.time.atMs) && !usesWrongCopy(this.view, task);
   }
 
   /** The id of the hold, if an operation has stopped the task's volumes. */

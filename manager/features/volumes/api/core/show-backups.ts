@@ -34,7 +34,7 @@ import {
   nextBackupMs,
   policyInEffect,
 } from "../../operations/core/due-backups/schedule.js";
-import { recoveryOf } from "../../operations/core/replace/recovery.js";
+import { recoveryOf } from "../../operations/core/replace/recovery-outlook.js";
 import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 

@@ -18,6 +18,8 @@ import { allOperations } from "../../../../scheduling/volumes/core/lookup/read-v
 import type { StoreView } from "../../../../store/core/view.js";
 import type { RevertPreview } from "../../operations/core/user-requests/plan-revert.js";
 import { endedOperations } from "../../records/core/ended-operations.js";
+import { SECOND_MS } from "../../../../../shared/core/time.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;
@@ -75,10 +77,20 @@ export function showSnapshot(snapshot: Snapshot): ShownSnapshot {
   };
 }
 
-export function showRevertPlan({ backup, copy, volumes, warnings }: RevertPreview): RevertPlan {
+export function showRevertPlan(preview: RevertPreview, atMs: number): RevertPlan {
+  const { backup, copy, standby, volumes, warnings } = preview;
   return {
     Volumes: volumes,
     Warnings: warnings,
+    ...(standby && {
+      Standby: {
+        NodeID: standby.node.id,
+        Hostname: nodeHostname(standby.node),
+        ...(standby.takenAtMs !== undefined && {
+          AgeSeconds: Math.round(Math.max(0, atMs - standby.takenAtMs) / SECOND_MS),
+        }),
+      },
+    }),
     ...(backup && { Backup: showSnapshot(backup) }),
     ...(copy && {
       Copy: { ID: copy.id, Name: copy.name, NodeID: copy.nodeId, Hostname: copy.hostname },

@@ -99,8 +99,12 @@ function withoutPhases(operation: VolumeOperation): VolumeOperation {
       const { parts: _parts, ...request } = operation;
       return request;
     }
-    case "move":
-      return released(operation);
+    case "move": {
+      const { parts = [], ...request } = released(operation);
+      // The clone of an earlier last round lacks what the services have written since.
+      const hasClones = parts.some((part) => part.source === "current" && part.via !== undefined);
+      return hasClones ? request : released(operation);
+    }
     case "verify-archive":
     case "restore-beside":
     case "set-up":

@@ -24,7 +24,7 @@ type Choices =
       LocalRestore,
       "operation" | "discardsCurrent" | "snapshotId" | "untilMs" | "usesRestoredCopy"
     >
-  | Pick<LocalRevert, "operation" | "copy">
+  | Pick<LocalRevert, "operation" | "copy" | "fromStandby">
   | Pick<Move, "operation" | "ignoresMinimum" | "mayStop" | "nodeId">
   | Pick<Verification, "operation" | "snapshotId" | "untilMs">
   | Pick<ArchiveVerification, "operation" | "untilMs">

@@ -49,6 +49,7 @@ import { planSnapshots } from "./standbys/drop-snapshots.js";
 import { planStandby } from "./standbys/plan-standby.js";
 import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
+import { planSwitchover } from "./standbys/switchover.js";
 
 const PLANS = {
   operation: planOperation,
@@ -61,6 +62,7 @@ const PLANS = {
   standby: planStandby,
   conversion: planConversion,
   snapshots: planSnapshots,
+  switchover: planSwitchover,
 };
 
 /** The id of an operation, or the key of a volume, follows the slash. */

@@ -29,7 +29,7 @@ import {
   repositoryFacts,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.js";
-import { hasMoment } from "../../../../scheduling/volumes/core/model/operation-kinds.js";
+import { hasMoment, isFromStandby } from "../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -42,13 +42,8 @@ import { checkDistributed, distributedWarnings } from "./distributed/request.js"
 import { chooseNode, firstKey, leavesDataAlone } from "./nodes/choose-node.js";
 import type { OperationRequest, RequestFor } from "./operation-request.js";
 import type { VolumePlanningInput } from "./step.js";
-import {
-  checkMayStop,
-  keptSources,
-  lostVolumes,
-  unfinishedWarnings,
-  withRestOfGroup,
-} from "./steps/sources.js";
+import { checkMayStop, lostVolumes, revertSources, unfinishedWarnings, withRestOfGroup } from "./steps/sources.js";
+import { standbyToStart } from "./standbys/start-standby.js";
 
 /** These operations can serve several requests. */
 export type Joinable = DistributedBackup | Listing | LocalBackup;
@@ -67,7 +62,9 @@ export interface Preview {
 /** @throws FailedPreconditionError, InvalidArgumentError, NotFoundError */
 export function previewOperation(view: StoreView, request: OperationRequest): Preview {
   checkRequest(view, request);
-  const volumes = membersOf(view, request);
+  const volumes = isFromStandby(request)
+    ? standbyToStart(view, firstKey(request)).volumes
+    : membersOf(view, request);
   for (const key of [...request.volumes, ...volumes]) {
     const running = blockingOperationOf(view, key);
     if (running === undefined) continue;
@@ -119,7 +116,7 @@ function previewReplacement(
   asked: Extended<RequestFor<"move" | "restore" | "revert">>,
 ): Preview {
   const { named, volumes } = asked;
-  const kept = asked.operation === "revert" ? keptSources(view, asked) : undefined;
+  const kept = asked.operation === "revert" ? revertSources(view, asked) : undefined;
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
   const intent = { ...asked, nodeId };
   const backups = asked.operation === "restore" ? recordedBackups(view, asked) : [];
@@ -132,7 +129,7 @@ function previewReplacement(
     return { volumes, nodeId, warnings };
   }
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
-  if (asked.operation === "move") checkMayStop(view, asked, sources);
+  if (asked.operation === "move") checkMayStop(view, { ...asked, nodeId }, sources);
   const replacedKeys = (kept?.sources ?? backups).map(({ key }) => key);
   const keepsContent = (key: string): boolean =>
     !replacedKeys.includes(key) && homeOf(view, volumeOf(view, key)) !== undefined;

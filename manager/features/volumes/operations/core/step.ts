@@ -2,7 +2,7 @@
 import { backOffMs } from "../../../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../../../shared/core/time.js";
 import type { DiskRoom } from "../../../../../shared/model/disk-room.js";
-import type { NodeId, ServiceId } from "../../../../../shared/model/ids.js";
+import type { NodeId, ServiceId, TaskId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import type { NodeMoments, ReceivedMoment } from "../../../../../shared/model/standby/moment.js";
 import type { NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
@@ -47,6 +47,8 @@ export interface Writes {
   readonly operation?: VolumeOperation;
   /** The record of this operation is removed. */
   readonly ended?: VolumeOperation;
+  /** These tasks of a lost node are replaced, because their volumes have left it. */
+  readonly evictions?: readonly { readonly taskId: TaskId; readonly successorId: TaskId }[];
   /** This helper stays beyond its operation. */
   readonly restoredCopy?: { readonly serviceId: ServiceId; readonly source: string };
 }

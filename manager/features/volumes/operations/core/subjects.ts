@@ -15,7 +15,7 @@ import type { StoreEvent } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { Subject } from "./planner.js";
 
-const TIMED_KINDS = ["conversion", "recovery", "schedule", "snapshots", "standby"];
+const TIMED_KINDS = ["conversion", "recovery", "schedule", "snapshots", "standby", "switchover"];
 
 export function allSubjects(view: StoreView, unclosed: readonly string[]): Subject[] {
   const operationIds = [...allOperations(view).map(({ id }) => id), ...unclosed];
@@ -79,7 +79,8 @@ function subjectsOfSets(view: StoreView): Subject[] {
 
 function subjectsOfStandby(view: StoreView, volume: Volume): Subject[] {
   const { key, snapshotsToDrop, standby, unusedSnapshots } = volume;
-  if (standby !== undefined) return [`conversion/${key}`, `snapshots/${key}`];
+  if (standby !== undefined)
+    return [`recovery/${key}`, `switchover/${key}`, `conversion/${key}`, `snapshots/${key}`];
   const isRecorded = (snapshotsToDrop ?? unusedSnapshots) !== undefined;
   return isRecorded || nodesWithSnapshots(view, key).length > 0 ? [`snapshots/${key}`] : [];
 }

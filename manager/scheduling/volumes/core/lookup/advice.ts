@@ -31,11 +31,19 @@ export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy)
   return `\`skep volume revert ${choice}${volume.key}\``;
 }
 
+/** Starts the standby of a lost primary, whatever its age. */
+export function standbyCommand(view: StoreView, volume: Volume): string {
+  const home = currentCopy(volume)?.hostname;
+  const from = home !== undefined && sharesName(view, volume) ? `--node ${home} ` : "";
+  return `\`skep volume revert --standby ${from}${volume.key}\``;
+}
+
 /** @param target a host name, or a placeholder */
 export function moveCommand(view: StoreView, volume: Volume, target: string): string {
   const home = currentCopy(volume)?.hostname;
   const from = home !== undefined && sharesName(view, volume) ? `--node ${home} ` : "";
-  const stop = tasksOfVolume(view, volume).length > 0 ? "--stop " : "";
+  const needsConsent = volume.standby?.node === undefined && tasksOfVolume(view, volume).length > 0;
+  const stop = needsConsent ? "--stop " : "";
   return `\`skep volume move ${stop}${from}--to ${target} ${volume.key}\``;
 }
 

@@ -14,6 +14,7 @@ import { currentCopy } from "../model/volume-state.js";
 import { findVolume, nodeOfCopy, operationOf, volumesNamed } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 import { usersOf } from "./volume-users.js";
+import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 
 /** A volume that should have a standby. */
 export type StandbyVolume = Volume & { readonly standby: Standby };
@@ -58,21 +59,32 @@ export function receiversOf(view: StoreView, volume: Volume): readonly NodeId[] 
   return [...new Set(ids.filter((id) => id !== undefined))];
 }
 
-/** A move uses rounds if all its copies are pooled and should have a standby, and its target can have a pool. */
 function targetOfRounds(view: StoreView, volume: Volume): NodeId | undefined {
   const move = operationOf(view, volume.key);
-  if (move?.operation !== "move" || move.epoch !== epochOf(view)) return undefined;
-  const { nodeId, volumes } = move;
-  const pool = view.node(nodeId)?.description?.Pool;
-  if (isCommitted(move) || pool === undefined || pool.Unavailable !== undefined) return undefined;
-  const canBeSent = (member: Volume | undefined): boolean => {
-    const copy = member && currentCopy(member);
-    return copy === undefined || (member?.standby !== undefined && isPooled(view, copy));
+  if (move?.operation !== "move" || move.epoch !== epochOf(view) || isCommitted(move))
+    return undefined;
+  const isElsewhere = (currentCopy(volume)?.nodeId ?? move.nodeId) !== move.nodeId;
+  return isElsewhere && canSendRounds(view, move) ? move.nodeId : undefined;
+}
+
+/** A move uses rounds if all its copies are pooled and should have a standby, and its target can have a pool. */
+export function canSendRounds(
+  view: StoreView,
+  { nodeId, volumes }: Pick<VolumeOperation, "nodeId" | "volumes">,
+): boolean {
+  const canBeSent = (volume: Volume | undefined): boolean => {
+    const copy = volume && currentCopy(volume);
+    return copy === undefined || (volume?.standby !== undefined && isPooled(view, copy));
   };
-  const isElsewhere = (currentCopy(volume)?.nodeId ?? nodeId) !== nodeId;
-  return isElsewhere && volumes.every((key) => canBeSent(findVolume(view, key)))
-    ? nodeId
-    : undefined;
+  return (
+    canHavePool(nodeId && view.node(nodeId)) &&
+    volumes.every((key) => canBeSent(findVolume(view, key)))
+  );
+}
+
+export function canHavePool(node: Node | undefined): boolean {
+  const pool = node?.description?.Pool;
+  return pool !== undefined && pool.Unavailable === undefined;
 }
 
 export function replicationReport(

@@ -21,6 +21,9 @@ import type {
 /** These operations make other copies current. */
 export type Replacement = LocalRestore | LocalRevert | Move | Recovery;
 
+/** These operations can replace a copy whose node is lost. */
+export type Revoking = Exclude<Replacement, Move>;
+
 /** A replacement whose parts have become the current copies. */
 export type Committed = Replacement & Required<Pick<Replacement, "committed" | "nodeId" | "parts">>;
 
@@ -52,6 +55,10 @@ export function isConversion(
   operation: VolumeOperation | undefined,
 ): operation is Move & { by: "standby" } {
   return operation?.operation === "move" && operation.by === "standby";
+}
+
+export function isFromStandby(operation: object): boolean {
+  return "fromStandby" in operation && operation.fromStandby === true;
 }
 
 /** A replacement has its node and its parts before it commits. */

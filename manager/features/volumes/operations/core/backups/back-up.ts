@@ -1,6 +1,6 @@
 /**
  * Backs up a group. The services wait for the last pass of a copy on their own disk, and not for the
- * upload. One volume's failed upload fails the operation, but does not keep the others from theirs.
+ * upload. A pooled volume is read from a snapshot, and stops nothing. One volume's failed upload fails the operation, but does not keep the others from theirs.
  */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../../../shared/model/backup.js";
@@ -16,10 +16,11 @@ import { end, reasonOfFailure } from "../backup-log/ending.js";
 import { listRepository } from "../backup-log/listing.js";
 import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js";
 import { copyOfPart, requireHome, volumeOf } from "../copies.js";
-import { stopLimitOf } from "../nodes/choose-node.js";
+import { readsSnapshot, stopLimitOf } from "../nodes/choose-node.js";
 import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
-import { checkParts, copyParts, planParts, type RunWithParts } from "../steps/parts.js";
+import { checkParts, copyParts, isCopiedByRsync, planParts, type RunWithParts, type Source } from "../steps/parts.js";
 import { released, whileStopped } from "../steps/stop.js";
+import { takeSnapshot } from "../standbys/clones.js";
 
 export function planBackup(run: Run<LocalBackup>): Step {
   const { operation, view } = run;
@@ -27,10 +28,11 @@ export function planBackup(run: Run<LocalBackup>): Step {
   if (pruning !== undefined) return prune(run, pruning) ?? conclude(run);
   if (volumes.some((key) => !policyOf(view, key))) fail("its policy was removed");
   const stopped = volumes.filter((key) => stopLimitOf(view, key) !== undefined);
-  if (parts === undefined)
-    return (
-      untilRepositoryAnswers(run, stopped) ?? planParts(run, () => stopped.map((key) => ({ key })))
-    );
+  const choose = (): Source[] => [
+    ...stopped.map((key) => ({ key })),
+    ...volumes.filter((key) => readsSnapshot(view, key)).map((key): Source => ({ key, via: "snapshot" })),
+  ];
+  if (parts === undefined) return untilRepositoryAnswers(run, stopped) ?? planParts(run, choose);
   const planned = { ...run, parts };
   return momentMs === undefined ? prepare(planned, stopped) : store(planned, momentMs);
 }
@@ -60,6 +62,7 @@ function store(run: RunWithParts<LocalBackup>, momentMs: number): Step {
   const step =
     firstStep(dumped, (key) => upload(run, key, momentMs)) ??
     copyWhileStopped(run) ??
+    takeSnapshot(run) ??
     firstStep(volumes, (key) => upload(run, key, momentMs));
   if (step !== undefined) return step;
   const stored = volumes.filter((key) => failureOf(run, key) === undefined);
@@ -84,16 +87,18 @@ export function newMomentMs({
 }
 
 function copyWhileStopped(run: RunWithParts<LocalBackup>): Step | undefined {
-  const { operation, parts, results, view } = run;
+  const { operation, results, view } = run;
+  const parts = run.parts.filter(isCopiedByRsync);
   if (parts.length === 0 || results.has("copied")) return undefined;
   checkParts(run);
   const limitsMs = parts.map(({ key }) => stopLimitOf(view, key) ?? fail("its policy has changed"));
   const uploading = { ...released(operation), step: "uploading" };
-  return whileStopped(run, Math.min(...limitsMs), () => ({
-    kind: "change",
-    name: "copied",
-    operation: uploading,
-  }));
+  // The snapshot of the rest of the group is taken during the stop, so that the backups are of one moment.
+  return whileStopped(
+    { ...run, parts },
+    Math.min(...limitsMs),
+    () => takeSnapshot(run) ?? { kind: "change", name: "copied", operation: uploading },
+  );
 }
 
 function upload(run: RunWithParts<LocalBackup>, key: string, atMs: number): Step | undefined {

@@ -40,6 +40,7 @@ import {
   isBoundFor,
   roomRefusal,
 } from "./service-fit.js";
+import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 
 /** How many nodes a refusal describes. */
 const REASONS_SHOWN = 3;
@@ -131,7 +132,14 @@ export function chooseTarget(view: StoreView, intent: Intent, nodes: readonly No
 /** Undefined unless the volume's backups stop its services. */
 export function stopLimitOf(view: StoreView, key: string): number | undefined {
   const { dump, stopMs } = policyOf(view, key)?.policy ?? {};
-  return dump === undefined ? stopMs : undefined;
+  return dump === undefined && !readsSnapshot(view, key) ? stopMs : undefined;
+}
+
+/** Whether the volume's backups read the clone of a snapshot. */
+export function readsSnapshot(view: StoreView, key: string): boolean {
+  if (key === CLUSTER_BACKUP || policyOf(view, key)?.policy.dump !== undefined) return false;
+  const copy = currentCopy(volumeOf(view, key));
+  return copy !== undefined && isPooled(view, copy);
 }
 
 /** Why the node cannot carry out orders, as a sentence. */

@@ -10,8 +10,10 @@ import { fail, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { awaitedNodes } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { keptName } from "../../../../../scheduling/volumes/core/model/copy-names.js";
 import {
+  isFromStandby,
   isRecovery,
   type Replacement,
+  type Revoking,
 } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { groupOf } from "../../../records/core/volume-group.js";
@@ -21,22 +23,37 @@ import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/mome
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "../copies.js";
 import { chooseNode, firstKey } from "../nodes/choose-node.js";
 import { conversionSources } from "../standbys/convert.js";
-import { change, type Run, type Step } from "../step.js";
+import { change, type Run, type Step, type Writes } from "../step.js";
 import {
   checkParts,
   copiedBytes,
   copyParts,
   downloadParts,
   downloadsOf,
+  isCopiedByRsync,
   planParts,
   type RunWithParts,
   type Source,
 } from "../steps/parts.js";
-import { checkMayStop, keptSources, withRestOfGroup } from "../steps/sources.js";
-import { hold, released, whileStopped } from "../steps/stop.js";
+import { checkMayStop, revertSources, withRestOfGroup } from "../steps/sources.js";
+import { hold, holdIdOf, released, whileStopped } from "../steps/stop.js";
 import { withUnstarted, workingSlots } from "./failback.js";
-import { checkStillLost } from "./recovery.js";
 import { untilDeployed } from "./await-deployment.js";
+import { checkStillLost, HAS_RETURNED } from "./recovery.js";
+import { tasksOfVolume } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { shouldRun } from "../../../../../../shared/model/task-state.js";
+import type { TaskId } from "../../../../../../shared/model/ids.js";
+import type { Part } from "../../../../../../shared/records/volume-operation.js";
+import { describeOlderBackup } from "./recovery-outlook.js";
+import { hasLostPrimary } from "../standbys/standby-moment.js";
+import { describeMoment } from "../standbys/start-standby.js";
+import {
+  cloneLastRound,
+  cloneStandby,
+  sendEarlyRounds,
+  takenOverAtMs,
+} from "../standbys/clones.js";
+import { untilLeasesEnd, untilTakenOver } from "../standbys/fence.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
@@ -47,9 +64,12 @@ export function planReplacement(run: Run<Replacement>): Step {
   const { operation, view } = run;
   const { parts } = operation;
   if (isRecovery(operation)) checkStillLost(view, operation);
+  else if (isFromStandby(operation) && !hasLostPrimary(view, volumeOf(view, firstKey(operation))))
+    fail(HAS_RETURNED);
   if (parts !== undefined) return replaceCopies({ ...run, parts });
+  const readsBackups = operation.operation === "restore" && !isFromStandby(operation);
   return (
-    (operation.operation === "restore" ? listRepository(run, "list") : undefined) ??
+    (readsBackups ? listRepository(run, "list") : undefined) ??
     planParts(run, () => withRestOfGroup(view, operation, chooseSources(run)))
   );
 }
@@ -57,7 +77,7 @@ export function planReplacement(run: Run<Replacement>): Step {
 function replaceCopies(run: RunWithParts<Replacement>): Step {
   const { operation, parts, view } = run;
   checkParts(run);
-  const step = downloadParts(run, "download") ?? copyParts(run);
+  const step = downloadParts(run, "download") ?? copyParts(run) ?? sendEarlyRounds(run);
   if (step !== undefined) return step;
   if (parts.length === 0) {
     const home = requireHome(view, volumeOf(view, firstKey(operation)));
@@ -67,18 +87,36 @@ function replaceCopies(run: RunWithParts<Replacement>): Step {
     if (operation.operation === "move") checkMayStop(view, operation, parts);
     checkTarget(run);
   }
+  const fencing = operation.operation === "move" ? undefined : untilFenced({ ...run, operation });
+  if (fencing !== undefined) return fencing;
   return whileStopped(
     run,
     stopLimitMs(run),
-    () => untilReported(run) ?? hold(run, "sealed") ?? untilDeployed(run) ?? commit(run),
+    () =>
+      cloneLastRound(run, holdIdOf(operation)) ??
+      untilReported(run) ??
+      hold(run, "sealed") ??
+      untilDeployed(run) ??
+      commit(run),
   );
+}
+
+/** A download precedes this, so that a primary which still serves is fenced only when its replacement is ready. */
+function untilFenced(run: RunWithParts<Revoking>): Step | undefined {
+  const takingOver = untilTakenOver(run);
+  if (takingOver !== undefined) return takingOver;
+  // A standby that was out of reach when the recovery began may have returned.
+  for (const { key, snapshot } of isRecovery(run.operation) ? downloadsOf(run) : [])
+    if (snapshot.atMs < (takenOverAtMs(run, key) ?? -Infinity)) fail(describeOlderBackup(key));
+  return cloneStandby(run) ?? untilLeasesEnd(run);
 }
 
 function chooseSources(run: Run<Replacement>): readonly Source[] {
   const { operation, view } = run;
   if (operation.operation === "move")
     return operation.by === "standby" ? conversionSources(view, operation.volumes) : [];
-  if (operation.operation === "revert") return keptSources(view, operation).sources;
+  if (operation.operation === "revert") return revertSources(view, operation).sources;
+  if (isFromStandby(operation)) return operation.volumes.map((key) => ({ key, via: "standby" }));
   const snapshotsOf = listedSnapshots(run, "list");
   if (operation.by !== "recovery") return chooseBackups(view, operation, snapshotsOf);
   return usableBackups(groupOf(view, firstKey(operation)), snapshotsOf);
@@ -87,7 +125,7 @@ function chooseSources(run: Run<Replacement>): readonly Source[] {
 /** The cluster may have changed while the copies were built. */
 function checkTarget({ nodeId, operation, parts, view }: RunWithParts): void {
   chooseNode(view, operation);
-  for (const volume of groupOf(view, firstKey(operation))) {
+  for (const volume of new Set(operation.volumes.flatMap((key) => groupOf(view, key)))) {
     const home = homeOf(view, volume);
     if (home && home.id !== nodeId && !parts.some(({ key }) => key === volume.key))
       fail(
@@ -131,8 +169,9 @@ function commit(run: RunWithParts<Replacement>): Step {
   const replacedAtMs = Math.max(atMs, ...before.map((copy) => (copy.replacedAtMs ?? 0) + 1));
   const choice = awaitedNodes(view).length === 0 ? {} : { chosenAtMs: atMs };
   return change({
-    volumes: parts.map(({ copyId, key }) => {
-      const volume = withReplacement(volumeOf(view, key), copyId, replacedAtMs, choice);
+    evictions: parts.flatMap((part) => evictionsOf(run, part)),
+    volumes: parts.map((part) => {
+      const volume = withReplacement(withMoment(run, part), part.copyId, replacedAtMs, choice);
       return isRecovery(operation) ? withUnstarted(volume, workingSlots(view, volume)) : volume;
     }),
     operation: {
@@ -148,7 +187,28 @@ function commit(run: RunWithParts<Replacement>): Step {
   });
 }
 
-/** Makes the copy current, and orders the renames that give it the volume's name. */
+/** The tasks that a lost primary may still run. Its fence stays until it has ended them. */
+function evictionsOf({ newId, view }: Run, { key }: Part): NonNullable<Writes["evictions"]> {
+  const volume = volumeOf(view, key);
+  if (volume.standby === undefined || !hasLostPrimary(view, volume)) return [];
+  return tasksOfVolume(view, volume)
+    .filter(({ desired }) => shouldRun(desired))
+    .map(({ id }) => ({ taskId: id, successorId: newId() as TaskId }));
+}
+
+/** The clone of a standby and the copy that it replaces get the time from which they differ. */
+function withMoment(run: RunWithParts, { copyId, formerId, key, source }: Part): Volume {
+  const volume = volumeOf(run.view, key);
+  const momentMs = source === "standby" ? takenOverAtMs(run, key) : undefined;
+  if (momentMs === undefined) return volume;
+  const copies = volume.copies.map((copy) => {
+    if (copy.id === copyId) return { ...copy, origin: { ...copy.origin, momentMs } };
+    return copy.id === formerId ? { ...copy, unsentSinceMs: momentMs } : copy;
+  });
+  return { ...volume, copies };
+}
+
+/** Makes the copy current, and orders the renames that give it the volume's name. The new copy gets a new standby. */
 function withReplacement(
   volume: Volume,
   copyId: string,
@@ -169,9 +229,10 @@ function withReplacement(
       } = copy;
       const aside = keptName(volume.name, copy.id);
       const needsName = copy.name !== volume.name;
+      const { unsentSinceMs: _unsent, ...whole } = plain;
       if (copy.id === copyId)
         return {
-          ...plain,
+          ...whole,
           ...choice,
           ...(needsName && { renameTo: volume.name }),
           role: "current",
@@ -179,7 +240,9 @@ function withReplacement(
       if (copy.role === "current") return { ...plain, role: "kept", replacedAtMs, renameTo: aside };
       return copy.name === volume.name ? { ...copy, renameTo: aside } : copy;
     });
-  return { ...volume, copies };
+  if (volume.standby === undefined) return { ...volume, copies };
+  const { nextNodeId: _next, node: _node, ...standby } = volume.standby;
+  return { ...volume, copies, standby };
 }
 
 function describeParts(run: RunWithParts<Replacement>): string {
@@ -194,6 +257,10 @@ function describeParts(run: RunWithParts<Replacement>): string {
       return `volume ${part.key} goes on with its copy on ${hostname}`;
     if (part.source === "kept")
       return `volume ${part.key} has returned to the copy ${name} on ${hostname}`;
+    if (part.source === "standby")
+      return `volume ${part.key} goes on with its standby on ${hostname}, as of ${describeMoment(takenOverAtMs(run, part.key) ?? run.atMs)}`;
+    if (!isCopiedByRsync(part))
+      return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}`;
     const { size, unit } = inLargestUnit(copiedBytes(run, part));
     const way =
       operation.by === "standby"

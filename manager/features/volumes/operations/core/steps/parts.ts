@@ -25,15 +25,19 @@ import {
   type VolumePlanningInput,
 } from "../step.js";
 import { untilRoomForCopies } from "./room.js";
+import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { poolRefusal } from "../standbys/choose-standby.js";
 
 /** An operation waits this long for the removal of earlier scratch copies, whose room it may need. */
 const LEFTOVERS_MS = 20 * SECOND_MS;
 
-/** What a volume gets: a backup, one of its kept copies, or with neither, its present content. */
+/** What a volume gets: a backup, one of its kept copies, its standby, or else its present content. */
 export interface Source {
   readonly key: string;
   readonly snapshot?: Snapshot;
   readonly kept?: VolumeCopy;
+  /** The new copy is a clone: of the standby's moment, of the last round of a move, or of a snapshot for a backup. */
+  readonly via?: "rounds" | "snapshot" | "standby";
 }
 
 /** The planner's input for an operation that has stored its parts. */
@@ -44,25 +48,47 @@ export interface RunWithParts<Operation extends Copying = Copying> extends Run<O
 /** The steps of an operation that has no parts yet. The last one stores them. */
 export function planParts(run: Run<Copying>, choose: () => readonly Source[]): Step {
   const { operation, view } = run;
-  const unsettled = untilSettled(run);
-  if (unsettled !== undefined) return unsettled;
+  const unrenamed = untilRenamed(run);
+  if (unrenamed !== undefined) return unrenamed;
   const sources = choose();
-  const copied = sources.filter(({ kept }) => kept === undefined);
+  const copied = sources.filter((source) => needsRoom(run, source));
+  const areClones = copied.length === 0 && sources.some(({ via }) => via !== undefined);
+  const leftovers = areClones ? undefined : untilLeftoversAreGone(run);
+  if (leftovers !== undefined) return leftovers;
   const measuring = untilRoomForCopies(run, copied);
   if (measuring !== undefined) return measuring;
   const volumes: Volume[] = [];
-  const parts = sources.map(({ kept, key, snapshot }): Part => {
+  const parts = sources.map((source): Part => {
+    const { kept, key, snapshot, via } = source;
     const volume = volumeOf(view, key);
     const former = currentCopy(volume);
-    const copy = kept ?? newScratch(run, volume, snapshot);
+    const copy = kept ?? newScratch(run, volume, source);
     const part = { key, copyId: copy.id, ...(former && { formerId: former.id }) };
     if (kept) return { ...part, source: "kept" };
     volumes.push({ ...volume, copies: [...volume.copies, copy] });
-    return snapshot
-      ? { ...part, source: "backup", snapshotId: snapshot.id }
-      : { ...part, source: "current" };
+    if (snapshot) return { ...part, source: "backup", snapshotId: snapshot.id };
+    if (via === "standby") return { ...part, source: "standby" };
+    return { ...part, source: "current", ...(via && { via }) };
   });
   return change({ volumes, operation: { ...operation, parts } });
+}
+
+/** A clone needs no room. Neither do rounds to a node that has snapshots of the volume, which bring only the difference. */
+function needsRoom({ nodeId, view }: Run, { kept, key, via }: Source): boolean {
+  if (via === "rounds") return replicationReport(view.node(nodeId), key)?.HasSnapshots !== true;
+  return kept === undefined && via === undefined;
+}
+
+export function isCopiedByRsync(part: Part): boolean {
+  return part.source === "current" && part.via === undefined;
+}
+
+/** A new copy of a volume that should have a standby is made in the pool, so that no conversion follows. */
+function placeOfCopy({ nodeId, operation, view }: Run, { standby }: Volume): { isPooled?: true } {
+  if (operation.by === "standby") return { isPooled: true };
+  const node = view.node(nodeId);
+  const isWanted = standby !== undefined && !standby.isEnding && operation.operation !== "backup";
+  return isWanted && node && poolRefusal(node) === undefined ? { isPooled: true } : {};
 }
 
 /** @throws FailedPreconditionError the parts were planned for other current copies */
@@ -76,7 +102,7 @@ export function checkParts({ parts, view }: RunWithParts): void {
 export function copyParts(run: RunWithParts, holdId?: string): Step | undefined {
   const { nodeId, parts, view } = run;
   return firstStep(parts, (part) => {
-    if (part.source !== "current") return undefined;
+    if (!isCopiedByRsync(part)) return undefined;
     const volume = volumeOf(view, part.key);
     const from = {
       nodeId: requireHome(view, volume).id,
@@ -84,7 +110,7 @@ export function copyParts(run: RunWithParts, holdId?: string): Step | undefined 
       id: part.formerId ?? "",
     };
     const to = { name: copyOfPart(view, part).name, id: part.copyId };
-    const place = run.operation.by === "standby" && { isPooled: true };
+    const place = placeOfCopy(run, volume);
     const effect = orderEffect(nodeId, {
       kind: "copy",
       from,
@@ -124,16 +150,20 @@ export function downloadParts(run: RunWithParts, kind: "download" | "verify"): S
   const creation = firstStep(parts, (part) => {
     if (part.source !== "backup") return undefined;
     const volume = volumeOf(view, part.key);
-    const slot = creatorOf(run, volume);
-    const labels = { ...volume.options.labels, ...(slot && { [VOLUME_SLOT_LABEL]: slot }) };
+    const labels = labelsOfCopy(run, volume);
     const copy = { name: copyOfPart(view, part).name, id: part.copyId };
     return perform(
       run,
       `create ${part.key}`,
-      orderEffect(nodeId, { kind: "create", copy, labels }),
+      orderEffect(nodeId, { kind: "create", copy, labels, ...placeOfCopy(run, volume) }),
     );
   });
   return creation ?? perform(run, kind, { kind, nodeId, downloads });
+}
+
+export function labelsOfCopy(run: Run, volume: Volume): Record<string, string> {
+  const slot = creatorOf(run, volume);
+  return { ...volume.options.labels, ...(slot && { [VOLUME_SLOT_LABEL]: slot }) };
 }
 
 /** The slot that the current copy was created for, or another if that is unknown or has left the volume. */
@@ -156,7 +186,7 @@ export function downloadsOf(run: RunWithParts): readonly Download[] {
 }
 
 /** A rename that is under way must not arrive after those of this operation. */
-function untilSettled(run: Run): Step | undefined {
+function untilRenamed(run: Run): Step | undefined {
   const { nodeId, operation, view } = run;
   const volumes = operation.volumes.map((key) => volumeOf(view, key));
   const isHere = (copy: VolumeCopy): boolean => nodeOfCopy(view, copy)?.id === nodeId;
@@ -166,11 +196,15 @@ function untilSettled(run: Run): Step | undefined {
         copy.renameTo && liveNodeOf(view, copy) && (copy.role === "current" || isHere(copy)),
     ),
   );
-  if (renamed !== undefined)
-    return waitUpTo(run, "renames", MINUTE_MS) ?? fail(describeUnrenamed(run, renamed.key));
-  const hasLeftovers = volumes.some(({ copies }) =>
-    copies.some((copy) => copy.role === "scratch" && isHere(copy)),
-  );
+  if (renamed === undefined) return undefined;
+  return waitUpTo(run, "renames", MINUTE_MS) ?? fail(describeUnrenamed(run, renamed.key));
+}
+
+function untilLeftoversAreGone(run: Run): Step | undefined {
+  const { nodeId, operation, view } = run;
+  const hasLeftovers = operation.volumes
+    .flatMap((key) => volumeOf(view, key).copies)
+    .some((copy) => copy.role === "scratch" && nodeOfCopy(view, copy)?.id === nodeId);
   return hasLeftovers ? waitUpTo(run, "leftovers", LEFTOVERS_MS) : undefined;
 }
 
@@ -178,12 +212,12 @@ export function describeUnrenamed({ problemOf }: VolumePlanningInput, key: strin
   return `a copy of ${key} is yet to be renamed: ${problemOf(key) ?? "its node has not reported it"}`;
 }
 
-function newScratch(run: Run, volume: Volume, snapshot: Snapshot | undefined): VolumeCopy {
+function newScratch(run: Run, volume: Volume, { snapshot, via }: Source): VolumeCopy {
   const { atMs, nodeId, operation, view } = run;
   const id = run.newId();
   const current = currentCopy(volume);
   const copied = operation.operation === "backup" ? "backup" : "move";
-  const restored = operation.by === "recovery" ? "recovery" : "restore";
+  const restored = operation.by === "recovery" || via === "standby" ? "recovery" : "restore";
   const from = snapshot?.id ?? current?.hostname ?? "";
   return {
     id,
@@ -191,7 +225,12 @@ function newScratch(run: Run, volume: Volume, snapshot: Snapshot | undefined): V
     nodeId,
     hostname: nodeHostname(view.node(nodeId) ?? fail("the node was removed")),
     role: "scratch",
-    origin: { kind: snapshot ? restored : copied, atMs, from, operationId: operation.id },
+    origin: {
+      kind: snapshot || via === "standby" ? restored : copied,
+      atMs,
+      from,
+      operationId: operation.id,
+    },
     // The backups of the new content must not count as kept.
     lineage:
       snapshot && isKeptBackup(snapshot) ? operation.id : ((snapshot ?? current)?.lineage ?? ""),

@@ -86,6 +86,7 @@ function placeCopies(run: Run<Filling>, contents: readonly Content[]): Step | un
   if (sizing !== undefined) return sizing;
   const short: MeasuredDisk[] = [];
   for (const nodeId of candidates(run)) {
+    if (fillsDiskOfPool(run, nodeId, contents)) return onNode(run, nodeId);
     const step = measureRoom(run, { nodeId });
     if (step !== undefined) return step;
     const room = roomOf(run, nodeId);
@@ -101,6 +102,13 @@ function placeCopies(run: Run<Filling>, contents: readonly Content[]): Step | un
   short.sort((a, b) => spareBytes(b.room) - spareBytes(a.room));
   const best = short.find(({ room }) => spareBytes(room) >= neededBytes);
   return best === undefined ? refuse(run, neededBytes, short) : onNode(run, best.nodeId);
+}
+
+/** The room on the engine's disk says nothing about a pool that has a disk of its own. */
+function fillsDiskOfPool({ view }: Run, nodeId: NodeId, contents: readonly Content[]): boolean {
+  const pool = view.node(nodeId)?.description?.Pool;
+  if (pool?.Device === undefined || pool.Room !== undefined) return false;
+  return contents.every(({ key }) => volumeOf(view, key).standby !== undefined);
 }
 
 function checkMembers(run: Run, content: Backup, members: readonly DiskPlace[]): Step | undefined {

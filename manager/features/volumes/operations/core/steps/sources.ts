@@ -25,6 +25,8 @@ import {
 } from "../copies.js";
 import { firstKey, type Intent, orderRefusal, refuse } from "../nodes/choose-node.js";
 import type { Source } from "./parts.js";
+import { canSendRounds } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { standbyToStart } from "../standbys/start-standby.js";
 
 /**
  * Adds the rest of the group to the volumes that get a backup or a kept copy. These others stay if they
@@ -37,6 +39,7 @@ export function withRestOfGroup(
   chosen: readonly Source[],
 ): readonly Source[] {
   const sources: Source[] = [];
+  const usesRounds = intent.operation === "move" && canSendRounds(view, intent);
   for (const key of intent.volumes) {
     const volume = volumeOf(view, key);
     const own = chosen.find((source) => source.key === key);
@@ -49,7 +52,7 @@ export function withRestOfGroup(
     if (own?.kept?.name !== volume.name && hasOptions(view, volume))
       fail(describeOptions(key, own));
     refuse(home && orderRefusal(home));
-    sources.push(own ?? { key });
+    sources.push(own ?? { key, ...(usesRounds && { via: "rounds" }) });
   }
   return sources;
 }
@@ -61,11 +64,23 @@ export function describeOptions(key: string, source?: Source): string {
     : `${options}, which a copy would lose: it stays as it is`;
 }
 
-/** The copy that a revert names comes first, and then those that were replaced with it. @throws FailedPreconditionError */
-export function keptSources(
+interface RevertSources {
+  readonly nodeId: NodeId;
+  readonly sources: readonly Source[];
+}
+
+/** @throws FailedPreconditionError */
+export function revertSources(
   view: StoreView,
-  intent: Intent & Pick<LocalRevert, "copy">,
-): { readonly nodeId: NodeId; readonly sources: readonly Source[] } {
+  intent: Intent & Pick<LocalRevert, "copy" | "fromStandby">,
+): RevertSources {
+  if (intent.fromStandby !== true) return keptSources(view, intent);
+  const { node, sources } = standbyToStart(view, firstKey(intent));
+  return { nodeId: node.id, sources: sources.filter(({ key }) => intent.volumes.includes(key)) };
+}
+
+/** The copy that a revert names comes first, and then those that were replaced with it. @throws FailedPreconditionError */
+function keptSources(view: StoreView, intent: Intent & Pick<LocalRevert, "copy">): RevertSources {
   const { copy: wanted, nodeId } = intent;
   const key = firstKey(intent);
   const current = currentCopy(volumeOf(view, key));
@@ -105,7 +120,7 @@ export function keptSources(
 }
 
 /** A user chooses the current copies of the group, although a node of the restored state may have newer ones. */
-function currentSources(view: StoreView, intent: Intent): ReturnType<typeof keptSources> {
+function currentSources(view: StoreView, intent: Intent): RevertSources {
   const first = firstKey(intent);
   const { id: nodeId } = requireHome(view, volumeOf(view, first));
   const sources: Source[] = [];
@@ -166,13 +181,16 @@ export function lostVolumes(
   return lost;
 }
 
-/** @throws FailedPreconditionError a move would stop tasks, and may not */
+/**
+ * A move in rounds needs no consent, because its stop is short whatever the size.
+ * @throws FailedPreconditionError a move would stop tasks, and may not
+ */
 export function checkMayStop(
   view: StoreView,
-  { mayStop }: Pick<Move, "mayStop">,
+  move: Pick<Move, "mayStop" | "nodeId" | "volumes">,
   moved: readonly Pick<Source, "key">[],
 ): void {
-  if (mayStop === true) return;
+  if (move.mayStop === true || canSendRounds(view, move)) return;
   for (const { key } of moved) {
     const volume = volumeOf(view, key);
     const home = requireHome(view, volume);

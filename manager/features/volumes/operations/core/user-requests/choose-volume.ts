@@ -1,9 +1,6 @@
 /** Finds the volume that a move or a revert means, where replicas have volumes of one name. */
 import type { ClusterVolume } from "../../../../../../shared/docker-api/volume.js";
-import {
-  FailedPreconditionError,
-  UnavailableError,
-} from "../../../../../../shared/errors/cluster-error.js";
+import { FailedPreconditionError, InvalidArgumentError, UnavailableError } from "../../../../../../shared/errors/cluster-error.js";
 import { isKeptBackup } from "../../../../../../shared/model/backup.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
@@ -13,26 +10,29 @@ import {
   revertCommand,
 } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
-import {
-  backupKeyOf,
-  findDistributed,
-  findVolume,
-} from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { backupKeyOf, findDistributed, findVolume, operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { RequestFor } from "../operation-request.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
+import type { NodeId } from "../../../../../../shared/model/ids.js";
+import { leaseOf } from "../standbys/standby-moment.js";
+
+export interface RevertChoice extends CopyChoice {
+  /** The user means the standby of the current copy, and not a kept copy. */
+  readonly standby?: boolean;
+}
 
 /**
  * A repeated request also finds the volume that has left the node which it names.
  * @returns its key
  * @throws NotFoundError, FailedPreconditionError
  */
-export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node): string {
+export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node | undefined): string {
   const { node, volume } = choice;
   const named = matchingCopies(view, choice);
   const from = node === undefined ? undefined : nodeHostname(findNode(view, node));
-  const arrived = matchingCopies(view, { volume, node: target.id }).find(
+  const arrived = target && matchingCopies(view, { volume, node: target.id }).find(
     ({ Origin, Role }) => Role === "current" && Origin?.Kind === "move" && Origin.From === from,
   );
   if (arrived && named.every(({ Key }) => Key === arrived.Key)) return keyOf(arrived);
@@ -44,11 +44,26 @@ export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node):
   );
 }
 
+/** The target of a move that names none. A repeated request follows the running move. @throws InvalidArgumentError */
+export function standbyToMoveTo(view: StoreView, key: string): NodeId {
+  const running = operationOf(view, key);
+  if (running?.operation === "move" && running.by === "user") return running.nodeId;
+  const standbyId = leaseOf(volumeOf(view, key))?.standbyId;
+  if (standbyId !== undefined) return standbyId;
+  throw new InvalidArgumentError(`volume ${key} has no standby: name the node that gets it with --to`);
+}
+
 /** @throws NotFoundError, FailedPreconditionError */
 export function copyToRevertTo(
   view: StoreView,
-  choice: CopyChoice,
-): Pick<RequestFor<"revert">, "copy" | "volumes"> {
+  choice: RevertChoice,
+): Pick<RequestFor<"revert">, "copy" | "fromStandby" | "volumes"> {
+  if (choice.standby === true) {
+    if (choice.copy !== undefined)
+      throw new InvalidArgumentError("choose either the standby or a kept copy");
+    const current = onlyCopy(preferCurrent(matchingCopies(view, choice)), choice);
+    return { volumes: [keyOf(current)], fromStandby: true };
+  }
   const data = dataToRevert(view, choice);
   if (data !== undefined)
     return { volumes: [data.key], ...(choice.copy !== undefined && { copy: choice.copy }) };

@@ -22,7 +22,7 @@ import {
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf } from "../copies.js";
-import { recoveryOf } from "../replace/recovery.js";
+import { recoveryOf } from "../replace/recovery-outlook.js";
 
 export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
   const slots = new Set(view.tasksOfService(service.id).map(slotKey));
@@ -55,8 +55,17 @@ function explainVolume(view: StoreView, volume: Volume, atMs: number): string[] 
     lines.push(
       `volume "${key}" has kept copies on ${[...hosts].join(", ")}: see \`skep volume ls\``,
     );
-  if (homeOf(view, volume) === undefined) lines.push(...describeLastBackup(view, volume, atMs));
+  if (homeOf(view, volume) === undefined) lines.push(...describeLoss(view, volume, atMs));
   return lines;
+}
+
+function describeLoss(view: StoreView, volume: Volume, atMs: number): string[] {
+  const { backups, key, standby } = volume;
+  const recovery = standby && recoveryOf(view, key, atMs);
+  if (recovery?.kind === "switches") return [`volume "${key}" is about to start from its standby`];
+  if (recovery?.kind === "waits" && backups.lastGoodMs === undefined)
+    return [`volume "${key}" is not recovered: ${recovery.reason}`];
+  return describeLastBackup(view, volume, atMs);
 }
 
 function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {
@@ -65,13 +74,15 @@ function describeLastBackup(view: StoreView, volume: Volume, atMs: number): stri
   if (backups.lastGoodMs === undefined) return describeNoBackup(view, volume);
   const age = `the last backup of volume "${key}" is ${formatDuration(Math.max(0, atMs - backups.lastGoodMs))} old`;
   const command = `\`skep backup restore ${key}\``;
-  const recovery = recoveryOf(view, key);
+  const recovery = recoveryOf(view, key, atMs);
   if (recovery.kind === "recovers")
     return [
       `${age}; it is restored on another node once its own has been down for ${formatDuration(recovery.afterMs)}, or now with ${command}`,
     ];
   return [
-    ...(recovery.isWanted ? [`volume "${key}" is not recovered: ${recovery.reason}`] : []),
+    ...(recovery.kind === "waits" && recovery.isWanted
+      ? [`volume "${key}" is not recovered: ${recovery.reason}`]
+      : []),
     `${age}; to start from it on another node, and give up what was written since: ${command}`,
   ];
 }

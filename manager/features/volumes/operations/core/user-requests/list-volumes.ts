@@ -27,7 +27,7 @@ import { volumeNamesOn } from "../../../../../scheduling/volumes/core/placement/
 import { volumePlace } from "../../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
-import { recoveryOf } from "../replace/recovery.js";
+import { recoveryOf } from "../replace/recovery-outlook.js";
 
 /** The copies of named volumes that nodes of the cluster have, ordered by name and then by host. */
 export function listVolumes(view: StoreView): ClusterVolume[] {
@@ -130,7 +130,9 @@ function showCommon(
 ): Pick<ClusterVolume, "Group" | "Key" | "LastBackupAt" | "Recovery" | "Replicated"> {
   const { backups, key, memberOf } = volume;
   const group = groupOf(view, key);
-  const recovery = group.some(({ policy }) => policy) ? recoveryOf(view, key) : undefined;
+  const recovery = group.some(({ policy, standby }) => policy ?? standby)
+    ? recoveryOf(view, key)
+    : undefined;
   // A member's backups are from before its data was replicated, and are not restored for it.
   const lastGoodMs = memberOf === undefined ? backups.lastGoodMs : undefined;
   return {
@@ -141,6 +143,7 @@ function showCommon(
     ...(recovery?.kind === "recovers" && {
       Recovery: { AfterSeconds: recovery.afterMs / SECOND_MS },
     }),
+    ...(recovery?.kind === "switches" && { Recovery: { AfterSeconds: 0 } }),
     ...(recovery?.kind === "waits" &&
       recovery.isWanted && { Recovery: { Obstacle: recovery.reason } }),
   };

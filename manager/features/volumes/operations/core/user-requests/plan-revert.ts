@@ -5,9 +5,10 @@ import { findDistributed } from "../../../../../scheduling/volumes/core/lookup/r
 import type { StoreView } from "../../../../../store/core/view.js";
 import { keptBackup } from "../distributed/request.js";
 import { previewOperation } from "../request.js";
-import { keptSources } from "../steps/sources.js";
-import type { CopyChoice } from "./choose-copy.js";
-import { copyToRevertTo } from "./choose-volume.js";
+import { copyToRevertTo, type RevertChoice } from "./choose-volume.js";
+import { revertSources } from "../steps/sources.js";
+import { standbyToStart, type ChosenStandby } from "../standbys/start-standby.js";
+import { firstKey } from "../nodes/choose-node.js";
 
 export interface RevertPreview {
   /** The keys of the volumes that the revert would change. */
@@ -17,15 +18,18 @@ export interface RevertPreview {
   readonly backup?: Snapshot | undefined;
   /** Any other volume returns to a kept copy. */
   readonly copy?: VolumeCopy | undefined;
+  readonly standby?: ChosenStandby;
 }
 
 /** @throws what the revert would be refused with */
-export function planRevert(view: StoreView, choice: CopyChoice): RevertPreview {
+export function planRevert(view: StoreView, choice: RevertChoice): RevertPreview {
   const request = { operation: "revert" as const, ...copyToRevertTo(view, choice) };
   const { volumes, warnings } = previewOperation(view, request);
+  if (request.fromStandby === true)
+    return { volumes, warnings, standby: standbyToStart(view, firstKey(request)) };
   const data = findDistributed(view, request.volumes[0] ?? "");
   if (data !== undefined)
     return { volumes, warnings, backup: keptBackup(data.volume, request.copy) };
-  const { sources } = keptSources(view, { ...request, by: "user", volumes: [...request.volumes] });
+  const { sources } = revertSources(view, { ...request, by: "user", volumes: [...request.volumes] });
   return { volumes, warnings, copy: sources[0]?.kept };
 }

@@ -1,0 +1,113 @@
+/** Builds the scratch copies that are clones in a pool. That takes a moment, whatever their size. */
+import { SECOND_MS } from "../../../../../../shared/core/time.js";
+import type { NodeId } from "../../../../../../shared/model/ids.js";
+import type { Part } from "../../../../../../shared/records/volume-operation.js";
+import { fail, firstStep } from "../../../../../leader/operations/core/step.js";
+import { copyOfPart, requireHome, untilConnected, volumeOf } from "../copies.js";
+import { orderEffect, perform, type Step } from "../step.js";
+import { labelsOfCopy, type RunWithParts } from "../steps/parts.js";
+import { takeOverStep } from "./fence.js";
+import { leaseOf, timeOfMoment } from "./standby-moment.js";
+
+/** After a round that took no longer, the last one has little left to send. */
+const QUICK_ROUND_MS = 2 * SECOND_MS;
+/** The rounds of a volume that is written faster than it is sent never get shorter. */
+const EARLY_ROUNDS_MAX = 5;
+
+/** Sends the volumes of a move while their services run. */
+export function sendEarlyRounds(run: RunWithParts): Step | undefined {
+  return firstStep(sentParts(run), ([primaryId, parts]) => {
+    for (let count = 1; count <= EARLY_ROUNDS_MAX; count++) {
+      const name = `round ${count} from ${primaryId}`;
+      const step = sendRound(run, { name, parts, primaryId });
+      const { endedMs = 0, startedMs = 0 } = run.results.get(name) ?? {};
+      if (step !== undefined || endedMs - startedMs <= QUICK_ROUND_MS) return step;
+    }
+    return undefined;
+  });
+}
+
+/** Sends the last round of a move, and clones it. */
+export function cloneLastRound(run: RunWithParts, holdId: string): Step | undefined {
+  return firstStep(sentParts(run), ([primaryId, parts]) => {
+    const name = `last round from ${primaryId}`;
+    return sendRound(run, { name, parts, primaryId, holdId }) ?? cloneMoment(run, parts, name);
+  });
+}
+
+/** Clones the moment with which the standby has taken over. */
+export function cloneStandby(run: RunWithParts): Step | undefined {
+  const parts = run.parts.filter(({ source }) => source === "standby");
+  return cloneMoment(run, parts, takeOverStep(run.nodeId));
+}
+
+/** The time of the moment with which the volume's standby has taken over. Undefined if it has not answered with one. */
+export function takenOverAtMs(run: RunWithParts, key: string): number | undefined {
+  const lease = leaseOf(volumeOf(run.view, key));
+  const result = lease && run.results.get(takeOverStep(lease.standbyId));
+  return result?.moment && timeOfMoment(run, result.moment, result.endedMs);
+}
+
+/** Makes the copies that a backup reads, all of one moment. */
+export function takeSnapshot(run: RunWithParts): Step | undefined {
+  const { nodeId, view } = run;
+  const copies = run.parts
+    .filter((part) => part.source === "current" && part.via === "snapshot")
+    .map((part) => ({
+      key: part.key,
+      from: { name: volumeOf(view, part.key).name, id: part.formerId ?? "" },
+      to: { name: copyOfPart(view, part).name, id: part.copyId },
+    }));
+  if (copies.length === 0) return undefined;
+  const effect = orderEffect(nodeId, { kind: "snapshot", copies });
+  return perform(run, "snapshot", effect, "taking a snapshot");
+}
+
+interface Round {
+  readonly name: string;
+  readonly primaryId: NodeId;
+  readonly parts: readonly Part[];
+  readonly holdId?: string;
+}
+
+function sendRound(run: RunWithParts, { holdId, name, parts, primaryId }: Round): Step | undefined {
+  const keys = parts.map(({ key }) => key);
+  const order = { kind: "round", receiverId: run.nodeId, keys, ...(holdId && { holdId }) } as const;
+  const text = holdId === undefined ? "sending while the services run" : "sending the last changes";
+  return untilConnected(run, primaryId) ?? perform(run, name, orderEffect(primaryId, order), text);
+}
+
+/** @param stepName the step whose result has the moment */
+function cloneMoment(
+  run: RunWithParts,
+  parts: readonly Part[],
+  stepName: string,
+): Step | undefined {
+  const { nodeId, results, view } = run;
+  return firstStep(parts, (part) => {
+    const { copyId, formerId, key } = part;
+    const { snapshotId } =
+      results
+        .get(stepName)
+        ?.moment?.volumes.find((volume) => volume.key === key && volume.copyId === formerId) ??
+      fail(`the node has no snapshot of the current copy of ${key}`);
+    const effect = orderEffect(nodeId, {
+      kind: "clone",
+      snapshot: { key, id: snapshotId },
+      copy: { name: copyOfPart(view, part).name, id: copyId },
+      labels: labelsOfCopy(run, volumeOf(view, key)),
+    });
+    return perform(run, `clone ${key}`, effect);
+  });
+}
+
+/** The parts that rounds bring, by their primary. */
+function sentParts({ parts, view }: RunWithParts): ReadonlyMap<NodeId, readonly Part[]> {
+  const sent = new Map<NodeId, readonly Part[]>();
+  for (const part of parts) {
+    if (part.source !== "current" || part.via !== "rounds") continue;
+    const { id } = requireHome(view, volumeOf(view, part.key));
+    sent.set(id, [...(sent.get(id) ?? []), part]);
+  }
+  return sent;
+}
