@@ -41,6 +41,8 @@ import { runSkep, type SkepOptions, type SkepRun } from "../setup/run-skep.js";
 import { SleepingClock } from "../setup/sleeping-clock.js";
 import { labelsOf, volumeMount } from "./policies.js";
 import { ScriptedPorts, withoutIds } from "./scripted-ports.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { LeaseGrantor } from "../../shared/standby/lease-grantor.js";
 
 export const [N1, N2] = ["n1", "n2"] as [NodeId, NodeId];
 const SETTINGS = { repository: "/backups", image: "restic", schedule: "@yearly", keep: "1" };
@@ -50,6 +52,10 @@ export type Policies = Readonly<Record<string, BackupSettings>>;
 
 export class OperationWorld {
   readonly clock: ManualClock;
+  /** The same clock, but no sleep makes its time pass. */
+  readonly timers: Clock;
+  /** The grantor of the present leader. */
+  leases: LeaseGrantor;
   readonly store: Store;
   readonly ports: ScriptedPorts;
   readonly api: ApiFixture | undefined;
@@ -63,6 +69,13 @@ export class OperationWorld {
   private constructor(clock: ManualClock, ports: ScriptedPorts, api?: ApiFixture) {
     this.clock = clock;
     this.store = api?.store ?? createMemoryStore({ clock }).store;
+    this.timers = {
+      nowMs: () => clock.nowMs(),
+      wallMs: () => clock.wallMs(),
+      after: (delayMs, act) => clock.after(delayMs, act),
+      sleep: (delayMs, signal) => ManualClock.prototype.sleep.call(clock, delayMs, signal),
+    };
+    this.leases = grantorOfTerm({ clock: this.timers, store: this.store });
     this.ports = ports;
     this.api = api;
   }
@@ -77,7 +90,22 @@ export class OperationWorld {
   }
 
   /** With the nodes n1 to n4, without services, and with the API for `skep`. Tasks create their volumes. */
-  static async startWithApi(): Promise<OperationWorld> {
+  static startWithApi(): Promise<OperationWorld> {
+    return OperationWorld.startEmpty([N1, N2, "n3", "n4"], "with API");
+  }
+
+  static async startEmpty(
+    nodeIds: readonly string[],
+    api: "alone" | "with API",
+  ): Promise<OperationWorld> {
+    if (api === "with API") return await OperationWorld.#startWithApi(nodeIds);
+    const world = new OperationWorld(new ManualClock(), new ScriptedPorts());
+    await world.#createCluster(nodeIds);
+    await world.#lead();
+    return world;
+  }
+
+  static async #startWithApi(nodeIds: readonly string[]): Promise<OperationWorld> {
     const clock = new SleepingClock();
     const ports = new ScriptedPorts();
     const api = await ApiFixture.start({ clock, role: "none", volumes: ports });
@@ -86,7 +114,7 @@ export class OperationWorld {
     const world = new OperationWorld(clock, ports, api);
     const cluster = sampleCluster();
     const authority = await createAuthority(cluster.id, clock.wallMs());
-    await world.#createCluster([N1, N2, "n3", "n4"], { ...cluster, authority });
+    await world.#createCluster(nodeIds, { ...cluster, authority });
     await world.#lead();
     return world;
   }
@@ -180,6 +208,7 @@ export class OperationWorld {
     this.#term.abort(new Error("deposed"));
     this.#term = new AbortController();
     const { clock, ports, store } = this;
+    this.leases = grantorOfTerm({ clock: this.timers, store });
     const options = {
       clock,
       store,
@@ -188,7 +217,7 @@ export class OperationWorld {
       nodes: ports,
       rooms: ports.rooms,
       storage: ports,
-      leases: grantorOfTerm({ clock, store }),
+      leases: this.leases,
     };
     const loops = [
       ...new Orchestrator({ ...options, features: FEATURES }).loops,

@@ -25,6 +25,7 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
+import type { StandbyOrder } from "../../shared/model/standby/standby-orders.js";
 
 export interface DiskVolume {
   readonly node: string;
@@ -65,6 +66,8 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   };
   /** What each node reports beside its volumes. */
   readonly described: Record<string, NodeDescription> = {};
+  /** Carries out the orders for pools. Without it, the nodes have no moments. */
+  inPool: ((node: string, order: StandbyOrder, context: OrderContext) => Promise<void>) | undefined;
   onChange = (): void => undefined;
   readonly #hooks = new Map<string, () => unknown>();
   readonly #open = new Set<string>();
@@ -95,8 +98,14 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   async carryOut(node: string, order: NodeOrder, context: OrderContext) {
     const { onMoments, onProgress, signal } = context;
     await this.#call(`${describeOrder(order)} on ${node}`, signal);
-    if (order.kind === "create")
-      this.disks.push({ node, ...order.copy, text: "", labels: order.labels });
+    if (this.inPool !== undefined && isForPool(order)) {
+      await this.inPool(node, order, context);
+      return this.onChange();
+    }
+    if (order.kind === "create") {
+      const { copy, isPooled = false, labels } = order;
+      this.disks.push({ node, ...copy, text: "", labels, isPooled });
+    }
     if (order.kind === "discard") this.disks = this.disks.filter(({ id }) => id !== order.copy.id);
     if (order.kind === "copy") {
       const { isPooled = false, from, to } = order;
@@ -266,7 +275,12 @@ export function withoutIds(text: string): string {
   return text.replaceAll(/\.(kept|scratch)-\w+/g, ".$1");
 }
 
+function isForPool(order: NodeOrder): order is StandbyOrder {
+  return !["copy", "create", "discard", "hold", "rename"].includes(order.kind);
+}
+
 function describeOrder(order: NodeOrder): string {
+  if (order.kind === "round" && order.holdId !== undefined) return "last round";
   if (order.kind === "copy") return `${order.holdId ? "last" : "first"} pass ${order.from.name}`;
   if (order.kind === "hold")
     return `${order.limitMs === "sealed" ? "seal" : "hold"} ${order.names.join()}`;

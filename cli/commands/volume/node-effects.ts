@@ -4,6 +4,7 @@ import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
+import type { PlannedMove } from "../../../shared/docker-api/maintenance.js";
 
 /**
  * Returns a sentence for each volume, and for each service with directories or anonymous volumes there. An
@@ -30,8 +31,15 @@ export async function volumeEffects(
         ...tied.flatMap(({ Slots }) => Slots),
         ...own.flatMap(({ Bound = [] }) => Bound),
       ]);
-      const moving = own.filter(({ Anonymous, Slot }) => !Anonymous || !waiting.has(Slot));
-      return [...waits, ...moving.flatMap(drainEffects)];
+      const switches = await plannedSwitches(client, ID, own);
+      const switched = switches.flatMap(({ Keys }) => Keys);
+      const moving = own
+        .filter(({ Anonymous, Slot }) => !Anonymous || !waiting.has(Slot))
+        .filter(({ Key = "" }) => !switched.includes(Key));
+      const moves = switches.map(
+        ({ Keys, To }) => `The volume ${Keys.join(" with ")} moves to ${To}, and its tasks follow.`,
+      );
+      return [...waits, ...moves, ...moving.flatMap(drainEffects)];
     }
     if (own.length === 0) return waits;
     const backups = await unless("missing", client.request("GET /skep/v1/backups"));
@@ -48,6 +56,18 @@ export async function volumeEffects(
     if (error instanceof DaemonResponseError && error.code === "not-found") return [];
     throw error;
   }
+}
+
+/** A plan is costly, so it is read only if a volume may have a standby. Each such volume has the outlook of a recovery. */
+async function plannedSwitches(
+  client: Client,
+  nodeId: string,
+  own: readonly ClusterVolume[],
+): Promise<readonly PlannedMove[]> {
+  if (own.every(({ Recovery }) => Recovery === undefined)) return [];
+  const body = { Nodes: [nodeId] };
+  const plan = await unless("unknown-route", client.request("POST /skep/v1/drain/plan", { body }));
+  return plan?.Switches ?? [];
 }
 
 /** The removal of a node gives its anonymous volumes up, so only directories still hold a task afterwards. */

@@ -10,7 +10,10 @@ import { type Node, nodeAvailability, nodeHostname } from "../../../../../../sha
 import { isJob, serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
-import type { Recovery } from "../../../../../../shared/records/volume-operation.js";
+import type {
+  EndedOperation,
+  Recovery,
+} from "../../../../../../shared/records/volume-operation.js";
 import { fail } from "../../../../../leader/operations/core/step.js";
 import {
   revertCommand,
@@ -121,6 +124,11 @@ export function delayOf(view: StoreView, group: readonly Volume[]): number {
   );
 }
 
+export function failedRecovery({ backups }: Volume): EndedOperation | undefined {
+  const last = backups.history.find(({ operation }) => operation === "restore");
+  return last?.by === "recovery" && last.result === "failed" ? last : undefined;
+}
+
 function fromStandby(
   view: StoreView,
   volume: Volume,
@@ -141,6 +149,9 @@ function fromStandby(
     fail(
       `the standby of volume ${key} on ${nodeHostname(standby)} is from ${describeMoment(moment.takenAtMs)}, and is started without a user only up to an age of ${formatDuration(maxAgeMs)}`,
     );
+  const failed = failedRecovery(volume);
+  if (failed?.reason === "cancelled" && moment.takenAtMs <= failed.endedAtMs)
+    fail(`a user has cancelled the start of the standby of volume ${key}`);
   refuse(standbyRefusal(view, volumes));
   return { kind: "switches", nodeId: chooseTarget(view, intentOf(volumes), [standby]), volumes };
 }
@@ -184,7 +195,8 @@ export function describeOlderBackup(key: string): string {
 export function standbyRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
   for (const volume of volumes) {
     const isPaused = availabilityOfPrimary(view, volume) === "pause";
-    const reason = copyRefusal(view, volume) ?? (isPaused ? maintenanceOf(view, volume) : undefined);
+    const reason =
+      copyRefusal(view, volume) ?? (isPaused ? maintenanceOf(view, volume) : undefined);
     if (reason !== undefined) return reason;
   }
   return serviceRefusal(view, volumes);

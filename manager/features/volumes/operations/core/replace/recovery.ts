@@ -2,7 +2,7 @@
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { Node } from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
-import type { EndedOperation, Recovery } from "../../../../../../shared/records/volume-operation.js";
+import type { Recovery } from "../../../../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import {
   blockingOperationOf,
@@ -30,6 +30,7 @@ import { returnToOriginals } from "./failback.js";
 import {
   backupRefusal,
   delayOf,
+  failedRecovery,
   type FromStandby,
   intentOf,
   maintenanceOf,
@@ -153,9 +154,4 @@ function planFromBackups(
     returnToOriginals(input, volume) ??
     change({ operation: { ...intentOf(group), nodeId: recovery.nodeId, ...initialFields(input) } })
   );
-}
-
-function failedRecovery({ backups }: Volume): EndedOperation | undefined {
-  const last = backups.history.find(({ operation }) => operation === "restore");
-  return last?.by === "recovery" && last.result === "failed" ? last : undefined;
 }

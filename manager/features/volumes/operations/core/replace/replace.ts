@@ -77,6 +77,8 @@ export function planReplacement(run: Run<Replacement>): Step {
 function replaceCopies(run: RunWithParts<Replacement>): Step {
   const { operation, parts, view } = run;
   checkParts(run);
+  // A drain of both nodes must not wait for a whole transfer to the second one.
+  if (parts.some((part) => part.source === "current" && part.via === "rounds")) checkTarget(run);
   const step = downloadParts(run, "download") ?? copyParts(run) ?? sendEarlyRounds(run);
   if (step !== undefined) return step;
   if (parts.length === 0) {

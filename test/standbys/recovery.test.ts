@@ -1,0 +1,270 @@
+// The loss of a primary, through the leader's real loops.
+import { describe, expect, test } from "vitest";
+
+import { recoveryOf } from "../../manager/features/volumes/operations/core/replace/recovery-outlook.js";
+import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
+import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import { N1, N2 } from "../backups/operation-world.js";
+import { type Stack, StandbyWorld } from "./standby-world.js";
+import { asUnreported } from "../../shared/model/node.js";
+
+const N3 = "n3" as NodeId;
+const ON_N1 = ["db on n1", "web on n1"];
+const ON_N2 = ["db on n2", "web on n2"];
+const STEPS = ["moments on n2", "take-over", "clone a", "clone b"];
+const RECOVER = { services: { db: { a: { recover_after: "2m" } } } };
+
+/** The standby has the text `sent`, and the primary `unsent`. */
+async function written(stack?: Stack): Promise<StandbyWorld> {
+  const site = await StandbyWorld.start(stack);
+  if (stack?.services?.["db"]?.["a"]?.["recover_after"]) await site.world.run("backup");
+  site.world.write("sent");
+  await site.world.pass(10);
+  site.world.write("unsent");
+  return site;
+}
+
+/** The standby has had no round for two minutes when the primary is lost. */
+async function lostWithOldStandby(stack?: Stack): Promise<StandbyWorld> {
+  const site = await written(stack);
+  site.apart.add("n1");
+  await site.world.pass(120);
+  await site.lose("n1");
+  await site.world.pass(10);
+  return site;
+}
+
+describe("the loss of a primary", () => {
+  test("starts the whole set on the standby as soon as the lease has ended", async () => {
+    const site = await written();
+    const { world } = site;
+    const lostAtMs = world.clock.wallMs();
+    await site.lose("n1");
+    await world.pass(6);
+    expect(allOperations(world.view)).toMatchObject([{ volumes: ["a", "b"], by: "recovery" }]);
+    expect(world.running).toEqual([]);
+    await world.pass(0.7);
+    expect(world.running).toEqual(ON_N2);
+    expect(world.disks).toEqual(["n1 a=unsent", "n1 b=unsent", "n2 a=sent", "n2 b=sent"]);
+    expect(site.volume().copies).toMatchObject([
+      { role: "kept", unsentSinceMs: lostAtMs },
+      { role: "current", origin: { kind: "recovery", from: "n1", momentMs: lostAtMs } },
+    ]);
+    await world.pass(10);
+    expect(world.result()).toMatch(/^completed: volume a goes on with its standby on n2, as of /);
+    expect(world.ports.calls).not.toContain("list");
+    expect([site.standby("a"), site.standby("b")]).toEqual(["n3", "n3"]);
+  });
+
+  test("keeps what the primary wrote last when it returns", async () => {
+    const site = await written();
+    await site.lose("n1");
+    await site.world.pass(30);
+    await site.bringBack("n1");
+    await site.world.pass(10);
+    expect(site.world.running).toEqual(ON_N2);
+    expect(site.world.disks.slice(0, 2)).toEqual(["n1 a.kept=unsent", "n1 b.kept=unsent"]);
+  });
+
+  test.each(["standby", "leader"])(
+    "waits for a lease that the %s renewed last",
+    async (grantor) => {
+      const site = await written();
+      if (grantor === "leader") site.apart.add("n1");
+      await site.world.pass(10);
+      await site.world.setState("n1", "down");
+      await site.world.pass(5);
+      expect(site.pools.hasLease("ida")).toBe(true);
+      await site.world.pass(2);
+      expect(site.world.running).toEqual(ON_N2);
+    },
+  );
+
+  test.each(STEPS)("survives a change of leader during %s", async (step) => {
+    const site = await written();
+    site.world.ports.hang(step);
+    await site.lose("n1");
+    await site.world.pass(step.startsWith("moments") ? 1 : 8);
+    site.world.elect();
+    await site.world.pass(6);
+    expect(site.world.running).toEqual([]);
+    await site.world.pass(1);
+    expect(site.world.running).toEqual(ON_N2);
+    expect(site.world.disks.slice(2)).toEqual(["n2 a=sent", "n2 b=sent"]);
+  });
+
+  test("is finished by a leader that is elected after the standby has become too old", async () => {
+    const site = await written();
+    site.world.ports.hang("take-over");
+    await site.lose("n1");
+    await site.world.pass(90);
+    site.world.elect();
+    await site.world.pass(10);
+    expect(site.world.running).toEqual(ON_N2);
+  });
+
+  test.each(STEPS)("changes nothing if the primary returns during %s", async (step) => {
+    const site = await written();
+    site.world.ports.during(step, () => site.bringBack("n1"));
+    await site.lose("n1");
+    await site.world.pass(30);
+    expect(site.world.running).toEqual(ON_N1);
+    expect(site.world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+    expect(site.pools.hasLease("ida")).toBe(true);
+    await site.lose("n1");
+    await site.world.pass(7);
+    expect(site.world.running).toEqual(ON_N2);
+  });
+
+  test.each(STEPS.slice(1))("stays cancelled after a cancellation during %s", async (step) => {
+    const site = await written();
+    const { world } = site;
+    world.ports.during(step, () => world.store.update((tx) => cancelOperation(tx, "b")));
+    await site.lose("n1");
+    await world.pass(120);
+    expect(world.result()).toBe("failed: it was cancelled; no data was changed");
+    expect(world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+  });
+
+  test.each(STEPS)("is tried again within seconds after a failure of %s", async (step) => {
+    const site = await written();
+    site.world.ports.refuse(step);
+    await site.lose("n1");
+    await site.world.pass(9);
+    expect(site.world.running).toEqual(ON_N2);
+  });
+
+  test("leaves out a group whose first transfer has not ended", async () => {
+    const site = await written();
+    site.pools.withheld.add("d");
+    await site.addService("wiki", { c: {}, d: {} });
+    await site.world.pass(5);
+    await site.lose("n1");
+    await site.world.pass(10);
+    expect(site.world.running).toEqual(ON_N2);
+    expect(JSON.stringify(recoveryOf(site.world.view, "c"))).toContain("copy of volume d yet");
+  });
+
+  test("takes the place of a verification on another node", async () => {
+    const site = await written(RECOVER);
+    site.world.ports.hang("verify");
+    await site.world.begin("verify", { nodeId: N3 });
+    await site.world.pass(1);
+    await site.lose("n1");
+    await site.world.pass(7);
+    expect(site.world.running).toEqual(["db on n2"]);
+  });
+
+  test("returns to the former primary if the services fail on the standby", async () => {
+    const site = await written();
+    site.world.crashesOn = N2;
+    await site.lose("n1");
+    await site.world.pass(30);
+    await site.bringBack("n1");
+    await site.world.pass(30);
+    expect(site.world.running).toEqual(ON_N1);
+    expect(site.world.disks.slice(0, 2)).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+  });
+
+  test.each([
+    ["a standby that cannot take the services", N2, "cannot run on node n2"],
+    ["a paused primary", N1, "node n1 is paused for maintenance"],
+  ])("revokes nothing with %s", async (_, node, reason) => {
+    const site = await written();
+    await site.world.setAvailability(node, "pause");
+    await site.world.setState("n1", "down");
+    await site.world.pass(20);
+    expect(site.pools.hasLease("ida")).toBe(true);
+    expect(JSON.stringify(recoveryOf(site.world.view, "a"))).toContain(reason);
+    await site.world.setAvailability(node, "active");
+    await site.world.pass(8);
+    expect(site.world.running).toEqual(ON_N2);
+  });
+
+  test("starts nothing in a restored state that has not heard from the primary", async () => {
+    const site = await written();
+    site.off.add("n1");
+    const status = asUnreported({ state: "down", message: "", address: "" });
+    await site.world.apply({ kind: "observe-node", nodeId: N1, status });
+    await site.world.pass(10);
+    expect(site.world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+    expect(JSON.stringify(recoveryOf(site.world.view, "a"))).toContain("the restored state");
+  });
+});
+
+describe("a standby that is too old", () => {
+  test("is started only by a user, who sees its age", async () => {
+    const site = await lostWithOldStandby({ hasApi: true });
+    const { world } = site;
+    expect(world.ports.calls).not.toContain("take-over on n2");
+    expect(JSON.stringify(recoveryOf(world.view, "a", world.clock.wallMs()))).toMatch(
+      /on n2 is from .* up to an age of 1m.*`skep volume revert --standby a`/,
+    );
+    const plan = await world.api!.get("/skep/v1/volumes/a/revert/plan?standby=1");
+    expect(plan.json).toMatchObject({ Volumes: ["a", "b"], Standby: { AgeSeconds: 130 } });
+    const { status, stdout } = await world.skep("volume revert --standby --yes a");
+    expect([status, world.running]).toEqual([0, ON_N2]);
+    expect(stdout).toContain("volume a goes on with its standby on n2");
+    expect(world.disks.slice(2)).toEqual(["n2 a=sent", "n2 b=sent"]);
+  });
+
+  test("is not started if the primary returns during the user's command", async () => {
+    const site = await lostWithOldStandby();
+    site.world.ports.during("clone b", () => site.bringBack("n1"));
+    expect(await site.world.run("revert", { fromStandby: true })).toContain("has returned in time");
+    expect(site.world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+    await expect(site.world.begin("revert", { fromStandby: true })).rejects.toThrow(
+      "`skep volume move a` switches to the standby without a loss",
+    );
+  });
+
+  test("keeps an older backup from being restored", async () => {
+    const site = await lostWithOldStandby(RECOVER);
+    await site.world.pass(300);
+    expect(site.world.disks).toEqual(["n1 a=unsent"]);
+    expect(JSON.stringify(recoveryOf(site.world.view, "a"))).toContain("older than its standby");
+  });
+
+  test("makes way for a newer backup, after the time of recover_after", async () => {
+    const site = await written(RECOVER);
+    site.apart.add("n1");
+    await site.world.pass(120);
+    await site.world.run("backup");
+    await site.world.setState("n1", "down");
+    await site.world.pass(119);
+    expect(site.world.running).toEqual([]);
+    await site.world.pass(10);
+    expect(site.world.disks).toEqual(["n1 a=unsent", "n2 a=unsent"]);
+    expect(site.world.ports.find("n2", "a")?.isPooled).toBe(true);
+  });
+});
+
+describe("a backup in the place of the standby", () => {
+  test("is restored if the standby is lost too", async () => {
+    const site = await written(RECOVER);
+    await site.lose("n1");
+    await site.lose("n2");
+    await site.world.pass(190);
+    expect(site.world.running).toEqual(["db on n3"]);
+  });
+
+  test("is given up if the standby returns during the download", async () => {
+    const site = await written(RECOVER);
+    site.world.ports.during("download", () => site.bringBack("n2"));
+    await site.lose("n1");
+    await site.lose("n2");
+    await site.world.pass(300);
+    expect(site.world.result()).toContain("the last backup of volume a is older than its standby");
+    expect(site.world.disks).toEqual(["n1 a=unsent"]);
+  });
+
+  test("waits for the fence when a user restores it", async () => {
+    const site = await written(RECOVER);
+    await site.world.setAvailability(N1, "pause");
+    await site.world.setState("n1", "down");
+    expect(await site.world.run("restore", { nodeId: N3 })).toMatch(/^completed/);
+    const { calls } = site.world.ports;
+    expect(calls.indexOf("take-over on n2")).toBeGreaterThan(calls.indexOf("download"));
+  });
+});
