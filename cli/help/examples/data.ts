@@ -45,5 +45,9 @@ export const DATA_EXAMPLES = [
     "skep volume assign --copy 9d41be07 shop_data shop_db.2",
   ],
   ["Undo the last restore", "skep volume revert shop_data"],
+  [
+    "Go on with an old standby while the volume's host is down",
+    "skep volume revert --standby shop_data",
+  ],
   ["Delete a volume that no service uses, with its data", "skep volume rm --node host2 shop_data"],
 ] as const;

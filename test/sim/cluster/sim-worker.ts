@@ -66,7 +66,7 @@ export class SimWorker {
   /** Called at each start of the process. */
   volumeOptions: (
     process: ProcessClock,
-  ) => Pick<AgentOptions, "directories" | "holds" | "release" | "volumes"> = () => ({});
+  ) => Pick<AgentOptions, "directories" | "holds" | "pool" | "release" | "volumes"> = () => ({});
   #hasJoined: boolean;
   #agent: Agent | undefined;
   #lives = 0;

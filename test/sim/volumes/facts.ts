@@ -27,6 +27,7 @@ export interface Copy {
   name: string;
   labels: Readonly<Record<string, string>>;
   content: Content;
+  isPooled?: boolean;
 }
 
 export interface Container {

@@ -54,6 +54,7 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   if (print !== undefined) trace(world, print);
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) =>
+      workloadOf(name).hasStandby !== true &&
       (name === "quorum") === hasMinimums(seed) &&
       (workloadOf(name).hasDirectory === true) === hasDirectories &&
       (workloadOf(name).distributed !== undefined) === isDistributed,

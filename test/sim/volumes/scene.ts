@@ -18,8 +18,9 @@ import { checkRetention } from "./checks/retention-check.js";
 import { StopCheck } from "./checks/stop-check.js";
 import { checkVerifications } from "./checks/verification-check.js";
 import { checkWrites } from "./checks/writes-check.js";
-import { type WorkloadName, workloadNameOf, WORKLOADS } from "./workloads.js";
+import { type WorkloadName, workloadNameOf, workloadOf, WORKLOADS } from "./workloads.js";
 import type { World } from "./world.js";
+import { startPools } from "./sim-pools.js";
 
 export interface Scene {
   readonly world: World;
@@ -51,6 +52,8 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
   new StopCheck(world);
   const needingUser = workloadsNeedingUser(world);
   const user = new Administrator(world);
+  if (workloads.some((name) => workloadOf(name).hasStandby))
+    startPools(world.cluster, world.hosts, world.grantors);
   await world.cluster.start();
   await user.setUpRepository();
   await user.deploy(workloads.flatMap((name) => WORKLOADS[name].services));

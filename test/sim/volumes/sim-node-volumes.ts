@@ -12,6 +12,9 @@ import type {
 import type { Copy } from "./facts.js";
 import type { Call, NodeCalls } from "./node-calls.js";
 import type { VolumeHost } from "./volume-host.js";
+import { poolsOf } from "./sim-pools.js";
+import type { NodeMoments } from "../../../shared/model/standby/moment.js";
+import type { StandbyOrder } from "../../../shared/model/standby/standby-orders.js";
 
 /** The node's description shows the result of an order after its answer has arrived. */
 const REPORT_MS = 150;
@@ -21,24 +24,29 @@ const POLL_MS = 500;
 
 export function simulatedNodeVolumes(calls: NodeCalls): NodeVolumes {
   return {
-    async carryOut(nodeId, order, { onProgress, signal }) {
-      await calls.run(nodeId, JSON.stringify(order), signal, async (call) => {
+    async carryOut(nodeId, order, { onMoments, onProgress, signal }) {
+      const moments = await calls.run(nodeId, JSON.stringify(order), signal, async (call) => {
         const { worker } = call.host;
         try {
-          await carryOut(call, order);
+          return await carryOut(call, order, signal);
         } finally {
           worker.process?.after(REPORT_MS, () => worker.hostChanged());
         }
       });
+      if (moments !== undefined) onMoments?.(moments);
       if (order.kind === "copy") onProgress?.({ bytes: 1, totalBytes: 1 });
     },
   };
 }
 
-async function carryOut(call: Call, order: NodeOrder): Promise<void> {
+async function carryOut(
+  call: Call,
+  order: NodeOrder,
+  signal: AbortSignal,
+): Promise<NodeMoments | undefined> {
   switch (order.kind) {
     case "create":
-      provide(call.host, order.copy, order.labels);
+      provide(call.host, order.copy, order.labels).isPooled = order.isPooled === true;
       break;
     case "copy":
       await copyContent(call, order);
@@ -58,11 +66,55 @@ async function carryOut(call: Call, order: NodeOrder): Promise<void> {
     case "round":
     case "snapshot":
     case "take-over":
-      throw new FailedPreconditionError("this host has no pool");
+      return await inPool(call, order, signal);
   }
+  return undefined;
 }
 
-async function copyContent(call: Call, { from, holdId, to }: CopyOrder): Promise<void> {
+async function inPool(
+  call: Call,
+  order: StandbyOrder,
+  signal: AbortSignal,
+): Promise<NodeMoments | undefined> {
+  const { host } = call;
+  const { nodeId } = host.worker;
+  const pools = poolsOf(host);
+  const clone = (name: CopyName, { content, labels }: Pick<Copy, "content" | "labels">): void => {
+    if (host.find(name.name)?.id !== name.id)
+      Object.assign(provide(host, name, labels), { content, isPooled: true });
+  };
+  switch (order.kind) {
+    case "moments":
+      return pools.moments(nodeId);
+    case "take-over":
+      return await pools.takeOver(nodeId, order, signal);
+    case "round":
+      await call.transfer();
+      if (order.holdId !== undefined) checkHeld(host, order.holdId, order.keys);
+      return pools.round(nodeId, order);
+    case "clone":
+      clone(order.copy, { content: pools.contentOf(nodeId, order.snapshot), labels: order.labels });
+      break;
+    case "snapshot":
+      for (const { from, to } of order.copies) clone(to, existing(host, from));
+      break;
+    case "drop-snapshots":
+      pools.dropSnapshots(nodeId, order.key);
+      break;
+  }
+  return undefined;
+}
+
+function checkHeld(host: VolumeHost, holdId: string, keys: readonly string[]): void {
+  host.holds.signalOf(holdId);
+  const names = keys.map((key) => key.split("@")[0]);
+  for (const copy of host.copies) if (names.includes(copy.name)) checkUnused(host, copy);
+}
+
+async function copyContent(
+  call: Call,
+  { from, holdId, isPooled = false, to }: CopyOrder,
+): Promise<void> {
   const source = call.involve(from.nodeId);
   const original = existing(source, from);
   const checkStopped = (): void => {
@@ -73,6 +125,7 @@ async function copyContent(call: Call, { from, holdId, to }: CopyOrder): Promise
   checkStopped();
   const { content, labels } = original;
   const target = provide(call.host, to, labels);
+  target.isPooled = isPooled;
   // An interrupted copy is incomplete.
   const partial = { ...content, writes: content.writes.slice(1) };
   call.host.overwrite(target, partial);

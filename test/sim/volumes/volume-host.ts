@@ -18,6 +18,8 @@ import type { SimWorker } from "../cluster/sim-worker.js";
 import { DEFAULT_BEHAVIOUR } from "../container-behaviour.js";
 import type { EngineOperation } from "../simulated-engine.js";
 import type { Container, Content, Copy, Happenings } from "./facts.js";
+import { AssignedPool } from "../../../worker/volumes/assigned-pool.js";
+import type { MemoryPools } from "../../standbys/memory-pools.js";
 
 const STOP_MS_MAX = 1_500;
 const JOB_MS = 3_000;
@@ -34,6 +36,10 @@ export class VolumeHost {
   copies: readonly Copy[] = [];
   /** Those of the present process. */
   holds: VolumeHolds;
+  /** What the stored assignments say about the pool. */
+  readonly assigned = new AssignedPool();
+  /** Absent unless the simulation has called `startPools`. */
+  pools: MemoryPools<Content> | undefined;
   readonly #context: HostContext;
   readonly #runs = new Map<TaskId, TaskRun>();
   readonly #containers = new Map<TaskId, Container>();
@@ -55,6 +61,7 @@ export class VolumeHost {
           resolve: (path) => Promise.resolve(path),
         },
         holds: this.holds,
+        pool: this.assigned,
         release: { StateFormat: STATE_FORMAT },
         volumes: () => this.#report(),
       };
@@ -182,7 +189,13 @@ export class VolumeHost {
     return {
       Volumes: byName(({ labels }) => labels[VOLUME_SLOT_LABEL] ?? ""),
       RestoredVolumes: byName(({ labels }) => labels[VOLUME_RESTORED_LABEL]),
-      VolumeDetails: byName(({ id, labels }) => ({ ID: id, Labels: labels, Options: {} })),
+      VolumeDetails: byName(({ id, isPooled, labels }) => ({
+        ID: id,
+        Labels: labels,
+        Options: {},
+        ...(isPooled && { Pooled: true }),
+      })),
+      ...this.pools?.describe(this.worker.nodeId),
     };
   }
 }

@@ -1,6 +1,7 @@
 /** The applications of the simulation: services of every mode, with their volumes and policies. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { withStayingDirectories } from "../../../shared/model/volumes/host-directories.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 
 export interface Workload {
   /** Its first service has the policies of the volumes that it mounts. */
@@ -11,6 +12,8 @@ export interface Workload {
   readonly distributed?: string;
   /** Its services share a directory of their host. */
   readonly hasDirectory?: true;
+  /** Its volumes have a standby, so its hosts need pools. */
+  readonly hasStandby?: true;
 }
 
 /** The seeds from this one have the workloads with replicated and shared data. */
@@ -113,6 +116,13 @@ export const WORKLOADS = {
     hasDirectory: true,
     services: [withDirectory(service("forum", { forum: RECOVERED }), "/srv/forum")],
   },
+  blog: {
+    hasStandby: true,
+    services: [
+      withStandby(service("blog", { "blog-uploads": STOPPED })),
+      withStandby(service("blog-db", { "blog-rows": NONE })),
+    ],
+  },
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof WORKLOADS;
@@ -164,6 +174,13 @@ function service(
     },
     UpdateConfig: { Monitor: 1e9 },
   };
+}
+
+function withStandby(spec: ServiceSpec): ServiceSpec {
+  const { Mounts = [] } = spec.TaskTemplate?.ContainerSpec ?? {};
+  const labels = Mounts.map(({ Source }) => [`skep.standby.${Source}.enabled`, "true"] as const);
+  const stack = { [STACK_LABEL]: workloadNameOf(spec.Name!) };
+  return { ...spec, Labels: { ...spec.Labels, ...stack, ...Object.fromEntries(labels) } };
 }
 
 function withDirectory(spec: ServiceSpec, Source: string): ServiceSpec {

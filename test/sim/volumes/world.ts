@@ -29,6 +29,7 @@ import { simulatedNodeVolumes } from "./sim-node-volumes.js";
 import { simulatedRooms } from "./sim-rooms.js";
 import { FIRST_NODE_KEY, type SimRepository, SimStorage } from "./sim-storage.js";
 import { VolumeHost } from "./volume-host.js";
+import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 
 export type WorldOptions = Pick<SimClusterOptions, "consensus" | "managers" | "seed" | "workers">;
 
@@ -38,7 +39,10 @@ const POLL_MS = 50;
 
 /** The leader's loops of volumes and drains. */
 export function volumeLoops(
-  context: CallContext & { readonly repository: SimRepository },
+  context: CallContext & {
+    readonly repository: SimRepository;
+    readonly grantors?: Map<string, LeaseGrantor>;
+  },
   manager: string,
   term: Term,
 ): LeaderLoop[] {
@@ -46,13 +50,15 @@ export function volumeLoops(
   const calls = new NodeCalls(context, manager, own);
   const storage = new SimStorage(context.repository, calls, own);
   const rooms = simulatedRooms(calls, context.conditions, own);
+  const leases = grantorOfTerm(term);
+  context.grantors?.set(manager, leases);
   return [
     volumeOperationKeeper({
       ...term,
       nodes: simulatedNodeVolumes(calls),
       rooms,
       storage,
-      leases: grantorOfTerm(term),
+      leases,
     }),
     drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkAllWrites }),
   ];
@@ -72,6 +78,8 @@ export class World {
     events: this.events,
   };
   readonly conditions: CallConditions = { ...GOOD_CONDITIONS };
+  /** The grantor of each manager's last term, by its host. */
+  readonly grantors = new Map<string, LeaseGrantor>();
   /** By the ids of their operations. */
   readonly requests = new Map<string, OperationRequest>();
   readonly ended: EndedOperation[] = [];

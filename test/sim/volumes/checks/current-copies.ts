@@ -47,7 +47,8 @@ export class CurrentCopies {
     events.on("committed", ({ id, operation, parts, volumes: [key = ""] }) => {
       if (operation === "move") for (const { copyId } of parts) this.#moved.add(copyId);
       if (operation === "restore" || operation === "revert") this.#choices.add(id);
-      if (operation === "revert") this.#chooseKept(key, id);
+      const isFromStandby = parts.some(({ source }) => source === "standby");
+      if (operation === "revert" || isFromStandby) this.#chooseKept(key, id);
     });
     events.on("ended", ({ id }, { result }) => {
       if (result === "completed") this.#completed.add(id);

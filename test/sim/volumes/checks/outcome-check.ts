@@ -5,6 +5,7 @@ import type { VolumeOperation } from "../../../../shared/records/volume-operatio
 import { type Backup, type Content, type Copy, missingFrom } from "../facts.js";
 import type { World } from "../world.js";
 import type { CurrentCopies } from "./current-copies.js";
+import { isFromStandby } from "../../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 
 interface Attempt {
   readonly request: OperationRequest | undefined;
@@ -77,6 +78,7 @@ function hasHappened(
     case "verify":
       return verified.some((backup) => backup.key === key && backup.quality === "good");
     case "restore": {
+      if (isFromStandby(operation)) return copies.some(({ content }) => content.chosenBy === id);
       const chosen = downloaded.findLast((one) => one.key === key);
       if (chosen === undefined || !isRightChoice(chosen, request, usable)) return false;
       return copies.some(

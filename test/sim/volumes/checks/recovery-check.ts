@@ -6,6 +6,7 @@ import type { CurrentCopies } from "./current-copies.js";
 
 export function checkRecoveries(world: World, current: CurrentCopies): void {
   const objection = (key: string): string | undefined => {
+    if (workloadOf(key).hasStandby) return undefined;
     if (!allHave(workloadOf(key), "recover_after")) return "another volume cannot be recovered";
     const backup = world.repository.backups.findLast((one) => one.key === key);
     const copy = backup && current.of(backup.content);
@@ -24,4 +25,9 @@ export function checkRecoveries(world: World, current: CurrentCopies): void {
     }
   };
   world.events.on("began", check).on("committed", check);
+  world.events.on("committed", ({ parts }) => {
+    for (const { formerId = "", key, source } of parts)
+      if (source === "standby" && world.hosts[0]?.pools?.hasLease(formerId))
+        world.report("a standby starts after the lease has ended", `${key} still has its lease`);
+  });
 }
