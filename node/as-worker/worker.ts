@@ -343,7 +343,7 @@ export class Worker {
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),
       }),
-      describePool: () => describePool(pool, options.peers?.problem),
+      describePool: () => this.#fence.describe(describePool(pool, options.peers?.problem)),
       replications: () => this.#volumes?.rounds.reports,
       protection: this.#protection,
       tls: () => identity.tls,

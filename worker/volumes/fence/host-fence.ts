@@ -9,6 +9,7 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import { Wakeup } from "../../../shared/async/wakeup.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { NodeDescription, ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
+import type { PoolDescription } from "../../../shared/docker-api/pool.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { PoolAssignments } from "../../../shared/model/standby/replication.js";
@@ -61,7 +62,7 @@ export interface HostFenceOptions {
   readonly volumes: () => ReportedVolumes | undefined;
   /** Tests the host once. It returns why the host cannot fence tasks, if so. */
   readonly probe: () => Promise<string | undefined>;
-  /** Called when `unavailableReason` has changed. */
+  /** Called when `describe` has another result. */
   readonly onChange: () => void;
   readonly renewer: Renewer;
   readonly storage: FenceStorage;
@@ -91,9 +92,10 @@ export class HostFence implements Fence {
     this.#host = { Hostname: options.hostname };
   }
 
-  /** Why this host cannot fence tasks, with the remedy. */
-  get unavailableReason(): string | undefined {
-    return this.#unavailableReason;
+  /** Adds why this host cannot fence tasks, unless its pool is unavailable anyway. */
+  describe(pool: PoolDescription): PoolDescription {
+    const reason = this.#unavailableReason;
+    return { ...(reason !== undefined && { Unavailable: reason }), ...pool };
   }
 
   isInForce(leaseId: string): boolean {
