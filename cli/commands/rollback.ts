@@ -1,12 +1,12 @@
 /** `skep rollback`: returns a project's stack to an earlier release. */
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
+import { toggle } from "../flags/numbers.js";
 import { SHOW_VALUES_FLAG } from "../flags/show-values.js";
 import { DEPLOY_FLAGS } from "../stacks/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 import { findReleases, releaseNumber } from "../stacks/releases/find-releases.js";
 import { ALLOW_OUTDATED_FLAG } from "./volume/outdated-flag.js";
-import { toggle } from "../flags/numbers.js";
 
 const { plan, quiet, timeout } = DEPLOY_FLAGS;
 

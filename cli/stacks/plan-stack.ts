@@ -6,6 +6,7 @@ import { hasSwitch } from "../../shared/model/route-moves.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { moveLines } from "../../shared/plan-text/route-moves.js";
 import { changesInFull, changesInShort } from "../../shared/plan-text/service-changes.js";
+import { volumeMoveLines } from "../../shared/plan-text/volume-moves.js";
 import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
 import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
@@ -17,7 +18,6 @@ import { findOrphans, type Orphan } from "./orphans.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
 import { type ReadStack, wantedRelease } from "./wanted-release.js";
-import { volumeMoveLines } from "../../shared/plan-text/volume-moves.js";
 
 export interface PlannedDeployment {
   /** The stack, including the secrets that this deployment generates. */

@@ -3,13 +3,13 @@ import { onTestFinished } from "vitest";
 
 import { grantorOfTerm } from "../../manager/features/volumes/leases/leader-grantor.js";
 import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
-import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
+import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { newId } from "../../shared/model/ids.js";
 import type { Node } from "../../shared/model/node.js";
 import { nodeHostname } from "../../shared/model/node.js";
-import { newId } from "../../shared/model/ids.js";
 import { serviceName } from "../../shared/model/service.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Task } from "../../shared/model/task.js";

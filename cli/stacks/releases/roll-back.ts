@@ -14,13 +14,13 @@ import {
   rollbackLines,
   rollbackWarnings,
 } from "../../../shared/plan-text/rollback.js";
-import { humanDuration } from "../../output/human.js";
 import { clusterFlag } from "../../advice-watcher.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { secretValuesOf } from "../../flags/show-values.js";
 import { followOperation, resultOf } from "../../operations/follow-operation.js";
 import { unless } from "../../optional-answer.js";
+import { humanDuration } from "../../output/human.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { ofStack } from "../stack-objects.js";
 import { failedAttempts } from "./attempts.js";

@@ -12,6 +12,7 @@ import {
 } from "../../../../shared/model/ids.js";
 import { withKeptRoutes } from "../../../../shared/model/route-moves.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { FeatureRules } from "../../../api/feature-rules.js";
 import { SECRET, withCurrentFiles } from "../../../api/lookup/core/file-kind.js";
@@ -39,7 +40,6 @@ import { applyImageCheck } from "./image-check.js";
 import { completeWantedSpec } from "./plan/core/wanted-spec.js";
 import { kindOf } from "./rollback/core/restore-changes.js";
 import { restoreChanges } from "./rollback/restore-object.js";
-import { shouldRun } from "../../../../shared/model/task-state.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;

@@ -6,6 +6,7 @@
 import type { Operation } from "../../../../shared/docker-api/operation.js";
 import type { RouteList } from "../../../../shared/docker-api/routes.js";
 import { assert } from "../../../../shared/errors/assert.js";
+import { newId } from "../../../../shared/model/ids.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { DeploymentState } from "../../../../shared/records/deployment.js";
 import { checkWritesOf } from "../../../api/access/check-writes.js";
@@ -27,6 +28,7 @@ import { recordChange } from "../../../store/records/core/read-records.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { ROUTERS } from "../../routes/memory.js";
 import { showRoutes } from "../../routes/show-routes.js";
+import { VOLUME_ACCESS } from "../../volumes/memory.js";
 import { putPart, readPart } from "../releases/deployment-parts.js";
 import { DEPLOYMENT_KINDS } from "../releases/start-deployment.js";
 import { type Actor, applyAction } from "./apply-action.js";
@@ -44,9 +46,7 @@ import type { StagedPlan } from "./core/stage.js";
 import { deriveStages } from "./dry-run.js";
 import { endDeploymentOperation } from "./end-deployment.js";
 import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
-import { newId } from "../../../../shared/model/ids.js";
-import { VOLUME_ACCESS } from "../../volumes/memory.js";
-import { abandonDataWork, writeData } from "./data/write-data.js";
+import { abandonDataWork, writeData } from "./write-data.js";
 
 const KINDS = Object.keys(DEPLOYMENT_KINDS);
 

@@ -15,12 +15,12 @@ import { readUpload, readWanted } from "../releases/deployment-parts.js";
 import { leaseOf } from "../releases/deployments.js";
 import { releasedSpecs } from "../releases/release-records.js";
 import type { Actor } from "./apply-action.js";
+import { restoreStages } from "./core/data/restore-data.js";
 import { stagesOfDeployment, stagesOfRollback, wantedFile } from "./core/derive-stages.js";
 import type { StagedPlan } from "./core/stage.js";
 import { countWanted, planDeployment } from "./plan/deployment-plan.js";
 import type { RunDryRun } from "./plan/dry-runner.js";
 import { planRollback } from "./rollback/rollback-plan.js";
-import { restoreStages } from "./data/core/restore-data.js";
 
 interface DryRunOptions {
   readonly view: StoreView;

@@ -1,4 +1,5 @@
 /** Creates, renews and removes the one-off task with which a deployment checks an image. */
+import type { WantedService } from "../../../../shared/docker-api/deployment.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { containerOptions, withOptionLabels } from "../../../../shared/model/container-options.js";
 import { newId, type ServiceId } from "../../../../shared/model/ids.js";
@@ -7,17 +8,16 @@ import { decodeRegistryAuth } from "../../../api/registries/stored-auth.js";
 import { acceptSpec, createChange } from "../../../api/services/accept-service.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
 import { epochOf } from "../../../store/core/epoch.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
+import { releasesOf } from "../../../store/records/core/read-releases.js";
 import { createRecord, updateRecord } from "../../../store/records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { oneOffSpec } from "../../one-off/core/one-off-spec.js";
 import { readWanted } from "../releases/deployment-parts.js";
+import { releasedSpecs } from "../releases/release-records.js";
 import { wantedService } from "./core/derive-stages.js";
 import type { ImageCheckAction } from "./core/stage.js";
-import type { WantedService } from "../../../../shared/docker-api/deployment.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { releasesOf } from "../../../store/records/core/read-releases.js";
-import { releasedSpecs } from "../releases/release-records.js";
 
 export function applyImageCheck(
   tx: Transaction,

@@ -25,11 +25,11 @@ import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";
 import { expectedAnswersOf } from "./expected-answers.js";
+import { isHeldByDeployment } from "./held-starts.js";
 import { placeOfTask } from "./place-of-task.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
-import { isHeldByDeployment } from "./held-starts.js";
 
 export interface CommandContext {
   readonly serviceId: ServiceId;

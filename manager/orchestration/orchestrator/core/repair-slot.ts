@@ -21,6 +21,7 @@ import {
 } from "../../../scheduling/volumes/core/volume-node.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
+import { isHeldByDeployment } from "./held-starts.js";
 import { awaitsDependency } from "./job-dependencies.js";
 import { remainingLingerMs } from "./linger.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
@@ -31,7 +32,6 @@ import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
-import { isHeldByDeployment } from "./held-starts.js";
 
 export interface Repair {
   readonly actions: readonly Action[];

@@ -11,11 +11,15 @@ import type {
   RouteProbe,
   RouterStatus,
 } from "../../../../../shared/docker-api/routes.js";
+import type { NodeId } from "../../../../../shared/model/ids.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
+import type { SnapshotOrder } from "../../../../../shared/model/standby/standby-orders.js";
 import type {
   DeploymentFailure,
   DeploymentState,
 } from "../../../../../shared/records/deployment.js";
+import type { Volume } from "../../../../../shared/records/volume.js";
+import type { Move, VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 import type { ServiceStates } from "../../../../../shared/rollout/core/rollout.js";
 import type { Progress } from "../../../../leader/operations/core/progress.js";
 import {
@@ -25,10 +29,6 @@ import {
 } from "../../../../leader/operations/core/step.js";
 import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
 import type { Action, StagedPlan, StagedService } from "./stage.js";
-import type { NodeId } from "../../../../../shared/model/ids.js";
-import type { SnapshotOrder } from "../../../../../shared/model/standby/standby-orders.js";
-import type { Volume } from "../../../../../shared/records/volume.js";
-import type { Move, VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 
 /** A waiting planner polls, because the reports of routers and the silence of a node cause no event in the store. */
 const POLL_MS = 100;

@@ -28,12 +28,12 @@ import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../../../shared/rollout/core/dependency.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
+import { conversionStages } from "./data/conversions.js";
+import { snapshotTime } from "./data/take-snapshot.js";
 import { imageChecksOfMoves, imageCheckStages } from "./image-check.js";
 import { canServe, strandedServices } from "./lost-hosts.js";
 import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
-import { conversionStages } from "../data/core/conversions.js";
-import { snapshotTime } from "../data/core/take-snapshot.js";
 
 /** The changes of a deployment or of a rollback, in a form that both share. */
 interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Remove"> {

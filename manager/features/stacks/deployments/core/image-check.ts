@@ -5,6 +5,8 @@
  * If the deployment ends meanwhile, the end of the lease removes those tasks.
  */
 import type { DeploymentPlan } from "../../../../../shared/docker-api/deployment.js";
+import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
+import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
 import type { NodeId, ServiceId } from "../../../../../shared/model/ids.js";
 import { ONE_OFF_LEASE } from "../../../../../shared/model/lease.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
@@ -25,8 +27,6 @@ import {
   waitFor,
 } from "./deployment-step.js";
 import type { ImageCheck, Stage } from "./stage.js";
-import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
-import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 
 const RENEWAL_MS = ONE_OFF_LEASE.durationMs / 3;
 /** This many nodes fetch an image at the same time, which also bounds the command that ends their checks. */

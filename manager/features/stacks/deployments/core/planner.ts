@@ -10,6 +10,9 @@ import { fail } from "../../../../leader/operations/core/step.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { planSecondTry } from "./blame.js";
+import { planConversions } from "./data/conversions.js";
+import { checkMoves } from "./data/move-volumes.js";
+import { planRestore } from "./data/restore-data.js";
 import {
   type DeploymentEnding,
   type DeploymentInput,
@@ -25,9 +28,6 @@ import { deploy, halfReplacedService, planRollout } from "./roll-out.js";
 import { planRouteStage, unfinishedSwitch } from "./route-stages.js";
 import { stagedServices } from "./stage.js";
 import { unusedFiles } from "./unused-files.js";
-import { planConversions } from "../data/core/conversions.js";
-import { checkMoves } from "../data/core/move-volumes.js";
-import { planRestore } from "../data/core/restore-data.js";
 
 /** The names of the steps that remove unused files begin with this. Their failure fails no deployment, and the next deployment tries again. */
 const CLEAN_UP = "clean up";

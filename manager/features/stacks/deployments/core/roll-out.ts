@@ -9,6 +9,8 @@ import type {
 import { nextStep, type RolloutStep } from "../../../../../shared/rollout/core/next-step.js";
 import type { ProgressRow } from "../../../../../shared/rollout/core/rows.js";
 import { planServiceFailure } from "./blame.js";
+import { withVolumes } from "./data/move-volumes.js";
+import { isSnapshotDue, planAroundSnapshot } from "./data/take-snapshot.js";
 import {
   type DeploymentStep,
   nextStage,
@@ -21,8 +23,6 @@ import {
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
 import { failedOutages } from "./outages.js";
 import { changedServices, type Stage, type StagedService } from "./stage.js";
-import { withVolumes } from "../data/core/move-volumes.js";
-import { isSnapshotDue, planAroundSnapshot } from "../data/core/take-snapshot.js";
 
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
   const { operation, plan, seen, state } = input;

@@ -5,9 +5,9 @@
 import type { FileName } from "../../../../../shared/docker-api/deployment.js";
 import type { NetworkCreateRequest } from "../../../../../shared/docker-api/network.js";
 import type { RouteMove, RouteSwitch } from "../../../../../shared/docker-api/routes.js";
+import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Dependent } from "../../../../../shared/rollout/core/dependency.js";
-import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
 
 export interface StagedPlan {
   readonly stages: readonly Stage[];

@@ -28,10 +28,10 @@ import { prunedVolumeWarnings } from "../../../volumes/warnings/core/anonymous-v
 import { stackContent } from "../../releases/core/stack-content.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
+import { pooledVolumes } from "./core/snapshots.js";
 import { completeWantedSpec, createsTasks, serviceInOtherMode } from "./core/wanted-spec.js";
 import type { DryRunInput } from "./stack-dry-run.js";
 import { planStackChanges } from "./stack-plan.js";
-import { pooledVolumes } from "../data/core/snapshots.js";
 
 const REFUSALS: readonly ErrorCode[] = [
   "already-exists",

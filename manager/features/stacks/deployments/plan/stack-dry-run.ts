@@ -41,7 +41,7 @@ import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.j
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 import { simulateMove } from "./core/volume-moves.js";
-import { takeVolumesAlong, type TakenVolumes } from "./take-volumes-along.js";
+import { type TakenVolumes, takeVolumesAlong } from "./take-volumes-along.js";
 
 export interface DryRunInput extends ExplainContext {
   readonly client: ApiClient;

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 
 import { mapInSteps, type Steps } from "../../../../../shared/core/steps.js";
 import { describeDifference } from "../../../../../shared/differences.js";
+import type { DeploymentPlan } from "../../../../../shared/docker-api/deployment.js";
 import type { NetworkCreateRequest } from "../../../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import type {
@@ -67,7 +68,6 @@ import {
   type ServiceEffect,
   type ServiceOutcome,
 } from "./stack-dry-run.js";
-import type { DeploymentPlan } from "../../../../../shared/docker-api/deployment.js";
 
 /** @throws ClusterError the error of the first change that is refused, with its object's name */
 export function* planStackChanges(

@@ -60,7 +60,7 @@ import { keptVolumeConflicts, lostRouteWarnings } from "./core/kept-services.js"
 import { keptCommandWarnings, specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
 import { aroundSwitch, type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
-import { offerSnapshot } from "../data/offer-snapshot.js";
+import { offerSnapshot } from "./offer-snapshot.js";
 
 interface RollbackInput extends DryRunInput {
   readonly target: Release;

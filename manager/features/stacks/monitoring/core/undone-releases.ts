@@ -1,6 +1,6 @@
 /** Finds the stacks that do not run what was last deployed, because Skep has undone it. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
-import { hasFailed, dataNote, OUTSIDE_CAUSE_ADVICE } from "../../../../../shared/model/release.js";
+import { dataNote, hasFailed, OUTSIDE_CAUSE_ADVICE } from "../../../../../shared/model/release.js";
 import { runningRetry } from "../../../../leader/operations/core/read-watches.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import type { StoreView } from "../../../../store/core/view.js";

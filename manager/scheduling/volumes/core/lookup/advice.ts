@@ -2,13 +2,13 @@
  * The commands and keys that messages advise for a volume. Users cannot guess keys, because any slot may have the plain
  * name. A key alone is not always enough either: that plain name also stands for all replicas and for their replicated data.
  */
+import { preferring } from "../../../../../shared/core/choose.js";
 import { shortCopyId } from "../../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { currentCopy, recordNameOf } from "../model/volume-state.js";
 import { backupKeyOf, findVolume, sameNameVolumes, volumesNamed } from "./read-volumes.js";
 import { tasksOfVolume } from "./volume-users.js";
-import { preferring } from "../../../../../shared/core/choose.js";
 
 /** A service can have hundreds of replicas. */
 const KEYS_SHOWN = 10;

@@ -1,5 +1,6 @@
 /** Finds the volumes that must follow their services to another node, and lets a dry run see them there. */
 import type { VolumeMove } from "../../../../../../shared/docker-api/stack-plan.js";
+import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../../../../shared/model/constraint.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../../../shared/model/node.js";
@@ -17,7 +18,6 @@ import { homeOf, slotsOf, volumeOf } from "../../../../volumes/operations/core/c
 import { chooseTarget } from "../../../../volumes/operations/core/nodes/choose-node.js";
 import { membersOf } from "../../../../volumes/operations/core/request.js";
 import { withRestOfGroup } from "../../../../volumes/operations/core/steps/sources.js";
-import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
 
 export interface ExcludedVolume {
   readonly volume: Volume;

@@ -6,18 +6,18 @@ import { hasPrimaryCheck, primaryOf } from "../../../../../../shared/model/prima
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { isPlaced, isReady, type Task } from "../../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
-import type { WatchedHosts, WatchState } from "../../../../../../shared/records/watch.js";
-import { isUpdateInProgress } from "../../../../../orchestration/orchestrator/core/updater/update-settings.js";
-import type { StoreView } from "../../../../../store/core/view.js";
-import { isScaledToZero } from "./watched-services.js";
 import { localVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
+import type { WatchedHosts, WatchState } from "../../../../../../shared/records/watch.js";
 import { slotKey } from "../../../../../orchestration/orchestrator/core/slot.js";
+import { isUpdateInProgress } from "../../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { volumesOfSlot } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import {
   isCommitted,
   stopOf,
 } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
+import type { StoreView } from "../../../../../store/core/view.js";
+import { isScaledToZero } from "./watched-services.js";
 
 export interface Disturbance {
   /** The time is Infinity while the disturbance lasts. */

@@ -19,9 +19,9 @@ import {
   type StageInput,
   waitAtMost,
   waitForOperation,
-} from "../../core/deployment-step.js";
-import { untilMigrated } from "../../core/live-tasks.js";
-import { type StagedService, stagedServices } from "../../core/stage.js";
+} from "../deployment-step.js";
+import { untilMigrated } from "../live-tasks.js";
+import { type StagedService, stagedServices } from "../stage.js";
 
 /** @param write the step that writes the service's spec */
 export function withVolumes(

@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
 
 import { HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
-import { DataProject } from "../../test/backups/data-project.js";
-import { runAdvice } from "../../test/setup/advice.js";
+import { DataProject } from "../backups/data-project.js";
+import { runAdvice } from "../setup/advice.js";
 
 const CHECK = "healthcheck: { test: [CMD, check], interval: 1s }";
 const PORT = 'ports: ["80:80"]';

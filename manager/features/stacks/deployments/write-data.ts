@@ -1,18 +1,18 @@
 /** Stores what a deployment does with the volumes of its stack. */
-import type { LogLine, Operation } from "../../../../../shared/docker-api/operation.js";
-import type { DeploymentState } from "../../../../../shared/records/deployment.js";
-import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { findRecord } from "../../../../store/records/core/read-records.js";
-import { updateRecord } from "../../../../store/records/write-records.js";
-import type { Transaction } from "../../../../store/store-access.js";
-import { chooseNode, firstKey } from "../../../volumes/operations/core/nodes/choose-node.js";
-import { asDiscarded } from "../../../volumes/operations/core/steps/release-snapshots.js";
-import { cancelOperation, storeOperation } from "../../../volumes/operations/requests.js";
-import { putVolume } from "../../../volumes/records/write-volumes.js";
-import { leaseOf } from "../../releases/deployments.js";
-import { type Actor, applyAction } from "../apply-action.js";
-import type { DataWrites, DeploymentEnding } from "../core/deployment-step.js";
-import { isBeingTaken } from "./core/snapshots.js";
+import type { LogLine, Operation } from "../../../../shared/docker-api/operation.js";
+import type { DeploymentState } from "../../../../shared/records/deployment.js";
+import { allVolumes } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
+import { updateRecord } from "../../../store/records/write-records.js";
+import type { Transaction } from "../../../store/store-access.js";
+import { chooseNode, firstKey } from "../../volumes/operations/core/nodes/choose-node.js";
+import { asDiscarded } from "../../volumes/operations/core/steps/release-snapshots.js";
+import { cancelOperation, storeOperation } from "../../volumes/operations/requests.js";
+import { putVolume } from "../../volumes/records/write-volumes.js";
+import { leaseOf } from "../releases/deployments.js";
+import { type Actor, applyAction } from "./apply-action.js";
+import type { DataWrites, DeploymentEnding } from "./core/deployment-step.js";
+import { isBeingTaken } from "./plan/core/snapshots.js";
 
 /** @throws ClusterError */
 export function writeData(tx: Transaction, actor: Actor, writes: DataWrites): LogLine[] {

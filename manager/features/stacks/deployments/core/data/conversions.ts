@@ -19,6 +19,11 @@ import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf } from "../../../../volumes/operations/core/copies.js";
 import {
+  conversionRefusal,
+  failedConversions,
+} from "../../../../volumes/operations/core/standbys/convert.js";
+import { groupOf } from "../../../../volumes/records/core/volume-group.js";
+import {
   type DeploymentStep,
   failAndKeep,
   nextStage,
@@ -27,13 +32,8 @@ import {
   waitAtMost,
   waitForOperation,
   warning,
-} from "../../core/deployment-step.js";
-import type { Stage } from "../../core/stage.js";
-import {
-  conversionRefusal,
-  failedConversions,
-} from "../../../../volumes/operations/core/standbys/convert.js";
-import { groupOf } from "../../../../volumes/records/core/volume-group.js";
+} from "../deployment-step.js";
+import type { Stage } from "../stage.js";
 
 /** The leader begins a conversion within this time once nothing is in its way. */
 const BEGINS_WITHIN_MS = 30 * SECOND_MS;

@@ -3,7 +3,7 @@ import type { Release, RollbackPlan } from "../../../../../shared/docker-api/rel
 import { FailedPreconditionError } from "../../../../../shared/errors/cluster-error.js";
 import { type ApiClient, requireRole } from "../../../../api/access/core/api-client.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { snapshotFor } from "./core/snapshots.js";
+import { snapshotFor } from "../plan/core/snapshots.js";
 
 interface Request {
   readonly client: ApiClient;

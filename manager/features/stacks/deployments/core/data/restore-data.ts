@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS } from "../../../../../../shared/core/time.js";
 import type { Release, RollbackPlan } from "../../../../../../shared/docker-api/release.js";
+import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
 import { serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { LocalRevert } from "../../../../../../shared/records/volume-operation.js";
@@ -16,6 +17,7 @@ import { releasesOf } from "../../../../../store/records/core/read-releases.js";
 import { findCopy, volumeOf } from "../../../../volumes/operations/core/copies.js";
 import { initialFields, membersOf } from "../../../../volumes/operations/core/request.js";
 import { endedOperations } from "../../../../volumes/records/core/ended-operations.js";
+import { pooledVolumes, snapshotFor } from "../../plan/core/snapshots.js";
 import {
   type DeploymentStep,
   nextStage,
@@ -23,14 +25,12 @@ import {
   waitAtMost,
   waitForOperation,
   warning,
-} from "../../core/deployment-step.js";
-import { imageChecks } from "../../core/image-check.js";
-import { liveTasksOf, untilMigrated, untilStopped } from "../../core/live-tasks.js";
-import { type RestoreStage, type Stage, stagedServices } from "../../core/stage.js";
+} from "../deployment-step.js";
+import { imageChecks } from "../image-check.js";
+import { liveTasksOf, untilMigrated, untilStopped } from "../live-tasks.js";
+import { type RestoreStage, type Stage, stagedServices } from "../stage.js";
 import { frontServices, reasonToKeepData } from "./may-have-served.js";
 import { untilFree } from "./move-volumes.js";
-import { pooledVolumes, snapshotFor } from "./snapshots.js";
-import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
 
 /** The stopped services wait this long for the others, such as their database, to start on the restored data. */
 const RESTART_MS = MINUTE_MS;

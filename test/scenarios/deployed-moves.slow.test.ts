@@ -1,10 +1,10 @@
 // A deployment whose constraint sends a service elsewhere takes its volumes along.
 import { beforeEach, describe, expect, test } from "vitest";
 
-import { DataProject } from "../../test/backups/data-project.js";
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import { DataProject } from "../backups/data-project.js";
 
 let project: DataProject;
 beforeEach(async () => {

@@ -18,16 +18,11 @@ import type { StoreView } from "../../../../../store/core/view.js";
 import { findRecord } from "../../../../../store/records/core/read-records.js";
 import { liveNodeOf } from "../../../../volumes/operations/core/copies.js";
 import { asDiscarded } from "../../../../volumes/operations/core/steps/release-snapshots.js";
-import {
-  type DeploymentStep,
-  type StageInput,
-  waitAtMost,
-  warning,
-} from "../../core/deployment-step.js";
-import { type StagedService, stagedServices } from "../../core/stage.js";
+import { isBeingTaken, pooledVolumes, type VolumeWithCopy } from "../../plan/core/snapshots.js";
 import { createsTasks } from "../../plan/core/wanted-spec.js";
+import { type DeploymentStep, type StageInput, waitAtMost, warning } from "../deployment-step.js";
+import { type StagedService, stagedServices } from "../stage.js";
 import { servingService } from "./may-have-served.js";
-import { isBeingTaken, pooledVolumes, type VolumeWithCopy } from "./snapshots.js";
 
 /** A service that has stopped waits this long for others, which may still be fetching their images. */
 const OTHERS_MS = 10 * SECOND_MS;

@@ -20,7 +20,7 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { runsOnce } from "../../../releases/core/migrations.js";
-import type { StackSnapshot } from "./snapshots.js";
+import type { StackSnapshot } from "../../plan/core/snapshots.js";
 
 /** Finds a service that can serve now. A task that is only prepared cannot. */
 export function servingService(
