@@ -55,12 +55,12 @@ interface EngineHost {
   readonly socketPath: string;
   readonly dataDir: string;
   readonly network: NetworkCapability;
-  readonly privilegedTasks: PrivilegedTasks | undefined;
+  readonly privilegedTasks?: PrivilegedTasks | undefined;
   readonly plane?: NetworkPlane;
   readonly confiner?: Confiner;
   readonly clusterImages?: ClusterImages;
-  readonly diskLimits: DiskLimits | undefined;
-  readonly poolDevice: string | undefined;
+  readonly diskLimits?: DiskLimits | undefined;
+  readonly poolDevice?: string | undefined;
   readonly onVolumesChanged: () => void;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -82,8 +82,7 @@ export class Worker {
   #localAddress = "";
 
   constructor(options: WorkerOptions) {
-    const { client, clock, dataDir, engine: kind, engineSocket, hostname, identity } = options;
-    const { logger, network: capability, socketPath } = options;
+    const { client, clock, hostname, identity, logger, network: capability } = options;
     const { clusterId, nodeId } = identity.node;
     this.#identity = identity;
     this.#logger = logger;
@@ -103,22 +102,13 @@ export class Worker {
     this.#keepalived = new Keepalived({ nodeId, kernel, clock, logger });
     const clusterImages = this.#createClusterImages(options);
     this.#protection = createProtection(options, () => this.#agent);
-    const host = createEngine(kind, {
+    const host = createEngine(options.engine, {
+      ...options,
       confiner: this.#protection,
       clusterImages,
       identity: { clusterId, nodeId, hostname },
-      engineSocket,
-      socketPath,
-      dataDir,
-      network: capability,
-      privilegedTasks: options.privilegedTasks,
-      diskLimits: options.diskLimits,
-      poolDevice: options.poolDevice,
       ...(network && { plane: network }),
       onVolumesChanged: () => this.#agent.hostChanged(),
-      clock,
-      logger,
-      ...(options.measurements && { measurements: options.measurements }),
     });
     this.#logs = createLogs(options, host, () => this.engineHealth);
     this.#disk = createDiskMonitor({
