@@ -43,6 +43,7 @@ const CALM_MS = 2 * SECOND_MS;
 const WAIT_STEP_MS = 100;
 
 export interface LiveFlags {
+  readonly "allow-takeover"?: boolean;
   /** The duration of the isolation, in nanoseconds. */
   readonly duration?: number;
   readonly format?: string;
@@ -69,6 +70,7 @@ export async function runLiveDrill(
   const body: IsolationRequest = {
     Duration: durationNs,
     KeepPorts: keptPorts,
+    ...(flags["allow-takeover"] && { AllowTakeover: true }),
     ...(flags["ignore-min-available"] && { IgnoreMinAvailable: true }),
   };
   await client.request("POST /skep/v1/nodes/:id/isolate/plan", { id: reference, body });

@@ -104,10 +104,10 @@ function waitsOf({ Nodes, Waiting }: Loss): string[] {
   );
 }
 
-function describeOutcome({ Outcome, To = "" }: LostTask): string {
+function describeOutcome({ FromStandby, Outcome, To = "" }: LostTask): string {
   return {
     moves: `moves to ${To}`,
-    recovers: `starts on ${To} from a backup`,
+    recovers: `starts on ${To} from ${FromStandby ? "its standby" : "a backup"}`,
     waits: "finds no node",
     stays: "waits for its host",
     stops: "is not replaced",
@@ -129,7 +129,10 @@ function volumeLine(volume: LostVolume, wallMs: number): string {
     BackupAt
       ? `its last backup is ${words(wallMs - Date.parse(BackupAt))} old`
       : "it has no backup",
-    Recovery && `that is restored on ${Recovery.To} after ${words(Recovery.After / NS_PER_MS)}`,
+    Recovery &&
+      (Recovery.FromStandby
+        ? `its standby on ${Recovery.To} takes over`
+        : `that is restored on ${Recovery.To} after ${words(Recovery.After / NS_PER_MS)}`),
     NoRecovery && `its recovery would fail: ${NoRecovery}`,
   ]
     .filter((part) => part !== undefined)

@@ -87,8 +87,9 @@ function lostAddresses({ Addresses = [] }: Loss): string[] {
  */
 function lostServices({ Findings, Services, Tasks }: JudgedLoss): string[] {
   const recovered = (service: string): number =>
-    Tasks.filter(({ Name, Outcome }) => Outcome === "recovers" && Name.startsWith(`${service}.`))
-      .length;
+    Tasks.filter(({ FromStandby, Outcome }) => Outcome === "recovers" && !FromStandby).filter(
+      ({ Name }) => Name.startsWith(`${service}.`),
+    ).length;
   const isLoss = ({ Cause, Verdict }: Finding): boolean =>
     Verdict === "stays-down" && Cause !== "dependency";
   // A manager of an earlier release sends no findings, only the counts of tasks.

@@ -4,6 +4,7 @@ import type { DeploymentPlan, WantedRelease } from "../../shared/docker-api/depl
 import type { FileStep, ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import { hasSwitch } from "../../shared/model/route-moves.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
+import { standbyLines } from "../../shared/plan-text/new-standbys.js";
 import { moveLines } from "../../shared/plan-text/route-moves.js";
 import { changesInFull, changesInShort } from "../../shared/plan-text/service-changes.js";
 import { volumeMoveLines } from "../../shared/plan-text/volume-moves.js";
@@ -144,6 +145,9 @@ function linesOf({ encryptsIngress, wanted }: PlannedDeployment, plan: Deploymen
       ...Changes.map((change) => `  ${change}`),
     ]),
     ...moveLines(plan),
+    ...(plan.NewStandbys ? standbyLines(plan.NewStandbys) : []).map((line, index) =>
+      index === 0 ? line : `  ${line}`,
+    ),
     ...(hasSwitch(plan) ? removals : []),
   ];
 }

@@ -19,6 +19,7 @@ export interface ClusterSetUp {
   readonly webhooks: readonly ShownWebhook[] | undefined;
   readonly routes: RouteList | undefined;
   readonly swarm: Swarm | undefined;
+  readonly hostCount: number;
 }
 
 /** @param ofFeatures the hints of the features, with undefined for each that is set up */
@@ -31,6 +32,7 @@ export function missingSafeguards(
   const safeguards = [
     missingBackups(setUp),
     missingArchive(setUp),
+    missingStandbys(setUp),
     missingNotifications(setUp),
     ...ofFeatures,
     missingAddress(setUp),
@@ -56,12 +58,29 @@ function missingBackups({ backups, volumes }: ClusterSetUp): MissingSafeguard | 
 function soleCopiesWithoutPolicy(copies: readonly ClusterVolume[], backups: BackupList): string[] {
   const policyKeys = backups.Volumes.filter(({ HasPolicy }) => HasPolicy).map(({ Name }) => Name);
   const protectedNames = new Set(policyKeys.map(volumeNameOf));
-  const copyCounts = new Map<string, number>();
-  for (const { Name } of copies) copyCounts.set(Name, (copyCounts.get(Name) ?? 0) + 1);
-  return copies
-    .filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1)
+  return soleCopies(copies)
     .map(({ Name }) => Name)
     .filter((name) => !protectedNames.has(name));
+}
+
+function soleCopies(copies: readonly ClusterVolume[]): ClusterVolume[] {
+  const copyCounts = new Map<string, number>();
+  for (const { Name } of copies) copyCounts.set(Name, (copyCounts.get(Name) ?? 0) + 1);
+  return copies.filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1);
+}
+
+function missingStandbys({ hostCount, volumes = [] }: ClusterSetUp): MissingSafeguard | undefined {
+  const waiting = soleCopies(volumes)
+    .filter(({ Bound = [] }) => Bound.some((slot) => /\.\d+$/.test(slot)))
+    .filter(
+      ({ Recovery, Replicated, Standby }) => (Recovery ?? Replicated ?? Standby) === undefined,
+    )
+    .map(({ Name }) => Name);
+  if (hostCount < 2 || waiting.length === 0) return undefined;
+  return {
+    Kind: "standby",
+    Message: `A standby of ${someOf(waiting)}: add \`x-standby: true\`, and see ${docsCommand("standbys")}`,
+  };
 }
 
 function missingArchive({ backups }: ClusterSetUp): MissingSafeguard | undefined {

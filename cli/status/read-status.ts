@@ -103,7 +103,10 @@ async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
     Stacks: stacks,
     Backups: summarizeBackups(backups),
     ...Object.fromEntries(fields),
-    Missing: missingSafeguards({ stacks, backups, volumes, webhooks, routes, swarm }, hints),
+    Missing: missingSafeguards(
+      { stacks, backups, volumes, webhooks, routes, swarm, hostCount: hosts.length },
+      hints,
+    ),
   };
   return { status, safeguards };
 }

@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 
 import type { ClusterVolume, VolumeStatus } from "../../shared/docker-api/volume.js";
+import { standbySummary } from "../../shared/model/standby/standby-words.js";
 import { copyOrigin, copyState, shortCopyId } from "../../shared/model/volumes/volume-words.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
@@ -12,6 +13,14 @@ import { Table } from "./table.js";
 const PERIOD_MS = 5_000;
 /** The values of these policy options are commands, which are too long for a table. */
 const COMMANDS = ["check", "dump", "load"];
+const STANDBY_TONES = {
+  none: "bad",
+  preparing: "busy",
+  copying: "busy",
+  current: "good",
+  late: "bad",
+  "taking-over": "busy",
+} as const;
 
 export function Volumes({ service }: { readonly service?: string }): VNode | null {
   const { error, value } = usePolled(jsonOf("GET /skep/v1/volume-status"), PERIOD_MS);
@@ -30,6 +39,7 @@ export function Volumes({ service }: { readonly service?: string }): VNode | nul
           Volume: ({ Key }) => Key,
           "Used by": ({ Copies }) => Copies.flatMap(({ Tasks }) => Tasks).join(", "),
           Copies: ({ Copies }) => (Copies.length === 0 ? "none" : Copies.map(copy)),
+          ...(rows.some(({ Standby }) => Standby) && { Standby: standby }),
           Policy: policy,
           Operation: operation,
         }}
@@ -48,6 +58,17 @@ function copy(volume: ClusterVolume): VNode {
         {shortCopyId(volume)}
         {Origin && `, ${copyOrigin(Origin)} ${formatAge(Date.parse(Origin.At))}`}
       </span>
+    </div>
+  );
+}
+
+function standby({ Standby }: VolumeStatus): VNode | string {
+  if (Standby === undefined) return "";
+  const tone = Standby.Obstacle === undefined ? STANDBY_TONES[Standby.State] : "bad";
+  return (
+    <div>
+      <Status text={standbySummary(Standby)} tone={tone} />{" "}
+      <span class="muted">{Standby.Obstacle ?? Standby.Reason}</span>
     </div>
   );
 }

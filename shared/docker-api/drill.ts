@@ -16,7 +16,8 @@ export const LostTask = reply(
      */
     Outcome: choice("moves", "recovers", "waits", "stays", "stops", "ends"),
   },
-  { To: Text, Reason: Text },
+  /** `FromStandby`: the task recovers from a standby, and not from a backup. */
+  { To: Text, Reason: Text, FromStandby: Flag },
 );
 export type LostTask = Static<typeof LostTask>;
 
@@ -28,9 +29,9 @@ export const LostVolume = reply(
     BackupAt: Timestamp,
     /**
      * The backup policy restores that backup on the node `To` once the volume's node has been down
-     * for `After`.
+     * for `After`. With `FromStandby`, the standby on that node takes over instead.
      */
-    Recovery: reply({ After: Nanoseconds, To: Text }, {}),
+    Recovery: reply({ After: Nanoseconds, To: Text }, { FromStandby: Flag }),
     /** Why the recovery that its policy asks for would not happen. */
     NoRecovery: Text,
   },
@@ -65,6 +66,8 @@ const OUTAGE = {
   TakesLonger: Flag,
   /** The writes of this time before the loss are gone. */
   LostWrites: Nanoseconds,
+  /** A standby takes over, which lacks the last seconds of writes. Users choose that, so it fails no drill. */
+  LosesLastWrites: Flag,
   /** A task starts without the content of its volume. */
   LosesVolume: Flag,
   /** Some of the findings behind this verdict are unchecked, so the outcome may be worse. */
@@ -94,6 +97,7 @@ const Finding = reply(
       "image",
       "volume",
       "recovery",
+      "standby",
       "bind-mount",
       "share",
       "quorum",
@@ -173,6 +177,8 @@ export const IsolationRequest = reply(
     /** TCP ports of the host that stay open, besides 22. */
     KeepPorts: Type.Array(Type.Integer({ minimum: 1, maximum: 65_535 }), { maxItems: 16 }),
     IgnoreMinAvailable: Flag,
+    /** The standbys of the node's volumes may take over. */
+    AllowTakeover: Flag,
   },
 );
 export type IsolationRequest = Static<typeof IsolationRequest>;

@@ -102,6 +102,21 @@ export const VolumeMove = reply(
 );
 export type VolumeMove = Static<typeof VolumeMove>;
 
+/** The names of the volumes that gain a standby. */
+const PlannedStandbys = reply(
+  {
+    Volumes: TextList,
+    /** These have no setting of their own, but are used together with a volume that has. */
+    ByGroup: TextList,
+    /** These exist already, and are moved into their host's pool. */
+    Converted: TextList,
+    /** The services that the conversion stops. */
+    Stopped: TextList,
+  },
+  {},
+);
+export type PlannedStandbys = Static<typeof PlannedStandbys>;
+
 /** Each list has the order of the request. */
 export const StackPlan = reply(
   {
@@ -111,7 +126,7 @@ export const StackPlan = reply(
     Warnings: TextList,
   },
   /** `LacksRepository`: a warning says that no backups are taken. */
-  { LacksRepository: Flag },
+  { LacksRepository: Flag, NewStandbys: PlannedStandbys },
 );
 export type StackPlan = Static<typeof StackPlan>;
 

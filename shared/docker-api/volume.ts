@@ -10,6 +10,33 @@ import type {
 } from "./backups.js";
 import { choice, reply, Text, TextList, Timestamp } from "./schema.js";
 
+export const StandbyStatus = reply(
+  {
+    /**
+     * `preparing`: the volume is being converted, or its standby chosen. `copying`: the first transfer runs.
+     * `late`: the rounds fail, or fall behind. `taking-over`: the primary is lost, and the standby is being started.
+     */
+    State: choice("none", "preparing", "copying", "current", "late", "taking-over"),
+    /** An older standby is not started without a user. */
+    MaxAgeSeconds: Type.Number(),
+  },
+  {
+    NodeID: Text,
+    Hostname: Text,
+    /** Absent if the standby has not answered within a second. A list has it only with `?ages=1`. */
+    AgeSeconds: Type.Number(),
+    /** How much of the first transfer has arrived. */
+    CopiedBytes: Type.Number(),
+    /** When the last complete round began, if the rounds are late. */
+    LateSince: Timestamp,
+    /** Why there is no standby, or why the rounds fail. */
+    Reason: Text,
+    /** Why the services could not start on the standby. */
+    Obstacle: Text,
+  },
+);
+export type StandbyStatus = Static<typeof StandbyStatus>;
+
 /** One copy of a volume. Managers of earlier releases send no field from `Key` on. */
 export const ClusterVolume = reply(
   {
@@ -48,8 +75,12 @@ export const ClusterVolume = reply(
         ),
         At: Timestamp,
       },
-      /** The id of the backup, the host of the original, or the number of the release. */
-      { From: Text },
+      {
+        /** The id of the backup, the host of the original, or the number of the release. */
+        From: Text,
+        /** The copy is a standby that has taken over from the host `From`, and this is the time of its content. */
+        MomentAt: Timestamp,
+      },
     ),
     /** Set for an anonymous volume, which is listed only with `?all=1`: its path in the container, and its last use. */
     Anonymous: reply({ Target: Text, UsedAt: Timestamp }, {}),
@@ -67,6 +98,8 @@ export const ClusterVolume = reply(
     LastBackupAt: Timestamp,
     /** What follows the loss of its node, if the group has `recover_after`: a recovery after this time, or why none. */
     Recovery: reply({}, { AfterSeconds: Type.Number(), Obstacle: Text }),
+    /** The current copy has it, if the volume should have a standby. */
+    Standby: StandbyStatus,
   },
 );
 export type ClusterVolume = Static<typeof ClusterVolume>;
@@ -85,6 +118,7 @@ export interface VolumeStatus {
   readonly Labels: Readonly<Record<string, string>>;
   /** The settings of its backup policy. */
   readonly Policy?: Readonly<Record<string, string>>;
+  readonly Standby?: StandbyStatus;
   readonly LastBackup?: ShownSnapshot;
   readonly Running?: RunningOperation;
   /** Newest first. */

@@ -27,6 +27,7 @@ export function worstOf(all: readonly Judgement[]): Judgement {
     After: highest("After"),
     ...(all.some((part) => part.TakesLonger) && { TakesLonger: true }),
     ...(all.some((part) => part.LostWrites !== undefined) && { LostWrites: highest("LostWrites") }),
+    ...(all.some((part) => part.LosesLastWrites) && { LosesLastWrites: true }),
     ...(all.some((part) => part.LosesVolume) && { LosesVolume: true }),
     ...(isPartial && { PartlyUnchecked: true }),
   };
@@ -77,6 +78,7 @@ export function verdictText(judgement: Judgement): string {
   const time = `${TakesLonger ? "more than" : "about"} ${roughDuration(After / NS_PER_MS)}`;
   const losses: string[] = [];
   if (LostWrites !== undefined) losses.push(`${roughDuration(LostWrites / NS_PER_MS)} of writes`);
+  else if (judgement.LosesLastWrites) losses.push("the last seconds of writes");
   if (LosesVolume) losses.push("the content of a volume");
   const rest = PartlyUnchecked ? ", and is partly unchecked" : "";
   return `returns after ${[time, ...losses].join(" and loses ")}${rest}`;

@@ -6,7 +6,7 @@ import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 
 export const inspectCommand = defineCommand({
   name: "inspect",
-  summary: "Display the copies, the group, the policy and the operations of volumes",
+  summary: "Display the copies, the standby, the group, the policy and the operations of volumes",
   synopsis: "[OPTIONS] VOLUME [VOLUME...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("volume"),

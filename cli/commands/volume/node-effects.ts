@@ -47,8 +47,10 @@ export async function volumeEffects(
     // Managers of earlier releases send no keys, and no times of backups with the copies.
     const isSaved = ({ Key, LastBackupAt, Name }: ClusterVolume): boolean =>
       Key === undefined ? saved?.includes(Name) === true : LastBackupAt !== undefined;
-    const losses = own.flatMap((volume) =>
-      isSaved(volume) ? removalEffectsWithBackup(volume) : removalEffects(volume),
+    const losses = own.flatMap(
+      (volume) =>
+        removalEffectsWithStandby(volume) ??
+        (isSaved(volume) ? removalEffectsWithBackup(volume) : removalEffects(volume)),
     );
     return [...waits, ...losses];
   } catch (error) {
@@ -86,6 +88,11 @@ function waitEffects(data: HostData, host: string, change: "drain" | "remove"): 
 function drainEffects(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name } = volume;
   if (bound.length === 0) return startsEmpty(unbound(volume), volume);
+  const standby = standbyHost(volume);
+  if (standby !== undefined)
+    return [
+      `${bound.join(", ")} will stop briefly, while volume "${name}" moves to its standby on ${standby}.`,
+    ];
   return [
     `${bound.join(", ")} will stop until ${host} is active again, because volume "${name}" is there. To go on elsewhere: skep volume move --node ${host} --to NODE ${name}`,
     ...startsEmpty(unbound(volume), volume),
@@ -99,6 +106,22 @@ function removalEffects(volume: ClusterVolume): string[] {
   if (bound.length + tasks.length > 0 || slot === "")
     return startsEmpty([...bound, ...unbound(volume)], volume);
   return [`The cluster loses volume "${name}" on ${host}, which was created for ${slot}.`];
+}
+
+function removalEffectsWithStandby(volume: ClusterVolume): string[] | undefined {
+  const { Hostname: host, Key = "", Name: name, Standby } = volume;
+  const standby = standbyHost(volume);
+  if (standby === undefined || Standby?.State === "copying") return undefined;
+  const fate =
+    Standby?.State === "late"
+      ? `is late, and may have to be started with: skep volume revert --standby ${Key}`
+      : "takes over, without the last seconds of writes.";
+  return [`The cluster loses volume "${name}" on ${host}. Its standby on ${standby} ${fate}`];
+}
+
+/** Undefined unless the volume has a standby on which its services can start. */
+function standbyHost({ Standby }: ClusterVolume): string | undefined {
+  return Standby?.Obstacle === undefined ? Standby?.Hostname : undefined;
 }
 
 function removalEffectsWithBackup(volume: ClusterVolume): string[] {

@@ -30,6 +30,7 @@ const UNMEASURED: readonly Finding["Cause"][] = [
   "not-tried",
   "recovery",
   "share",
+  "standby",
 ];
 
 type LostService = Loss["Services"][number];

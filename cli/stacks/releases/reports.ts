@@ -8,6 +8,7 @@ import { describeTimedCanaries } from "../../../shared/model/canary.js";
 import { routesOf } from "../../../shared/model/route.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { standbyNotice } from "../../../shared/plan-text/new-standbys.js";
 import { routesOfServices } from "../../../shared/rollout/core/route-waits.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { secretValuesOf } from "../../flags/show-values.js";
@@ -18,6 +19,7 @@ import { unless } from "../../optional-answer.js";
 import { printAddresses, printRoutes } from "../addresses.js";
 import type { DeployFlags } from "../deploy-flags.js";
 import { neededHostsLine } from "../needed-hosts.js";
+import { awaitNewStandbys } from "../new-standbys.js";
 import { mentionProblems } from "../open-problems.js";
 import { type PlannedDeployment, stackPlanSummary } from "../plan-stack.js";
 import { resultLine } from "./history-view.js";
@@ -44,9 +46,11 @@ export interface DeployReport {
 export function fullReport(context: CommandContext, flags: Flags): DeployReport {
   const { client, stdout } = context;
   let named: readonly string[] = [];
+  let newStandbys: readonly string[] = [];
   return {
     warnings: ({ Warnings }) => Warnings,
     planned(planned) {
+      newStandbys = awaitedStandbys(planned, flags);
       if (planned.plan.LacksRepository === true) named = ["backup.repository"];
       if (flags.quiet !== true) stdout.write(stackPlanSummary(planned, secretValuesOf(flags)));
     },
@@ -56,6 +60,9 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
       ...(flags.quiet === true && { showsRow: () => false }),
     },
     async deployed({ result, specs, stack }) {
+      await awaitNewStandbys(context, newStandbys, (line) => {
+        if (flags.quiet !== true) printLine(stdout, line);
+      });
       await warnOfChains(context, specs);
       const routes = await awaitedRoutes(context, flags, specs);
       // The line is only advice, so a failure to compute it does not fail the deployment.
@@ -82,20 +89,31 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
 /** Programs read the standard output of `stack deploy`, so it stays close to Docker's. */
 export function dockerReport(context: CommandContext, flags: Flags): DeployReport {
   const isQuiet = flags.quiet === true;
+  let newStandbys: readonly string[] = [];
   return {
-    warnings: ({ Services, Warnings }) => [
+    warnings: ({ NewStandbys, Services, Warnings }) => [
+      ...(NewStandbys ? [standbyNotice(NewStandbys)] : []),
       ...Warnings,
       ...Services.flatMap(({ Losses = [] }) => Losses),
     ],
-    planned: () => undefined,
+    planned(planned) {
+      newStandbys = awaitedStandbys(planned, flags);
+    },
     progress: { showsRow: () => !isQuiet },
     async deployed({ result, specs }) {
+      await awaitNewStandbys(context, newStandbys, (line) => {
+        if (!isQuiet) printLine(context.stderr, line);
+      });
       await warnOfChains(context, specs);
       const routes = await awaitedRoutes(context, flags, specs);
       if (routes !== undefined) reportAwaited(context, routes, { isQuiet });
       printHolds(context, flags, { result, specs });
     },
   };
+}
+
+function awaitedStandbys({ plan }: PlannedDeployment, flags: Flags): readonly string[] {
+  return flags.detach === true ? [] : (plan.NewStandbys?.Volumes ?? []);
 }
 
 /** The routes and address jobs for which the deployment has waited. */

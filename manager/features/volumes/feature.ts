@@ -13,12 +13,16 @@ import { backupMetrics } from "./monitoring/core/backup-metrics.js";
 import { BACKUP_PROBLEM_KINDS, findBackupProblems } from "./monitoring/core/backup-problems.js";
 import { findSplitDirectories } from "./monitoring/core/directory-splits.js";
 import { earlierBackupEvents } from "./monitoring/core/earlier-releases.js";
+import { findPoolProblems } from "./monitoring/core/pool-problems.js";
+import { standbyMetrics } from "./monitoring/core/standby-metrics.js";
+import { findStandbyProblems, STANDBY_PROBLEM_KINDS } from "./monitoring/core/standby-problems.js";
+import { findUnsentWrites } from "./monitoring/core/unsent-writes.js";
 import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
 import { volumeEvents } from "./monitoring/core/volume-events.js";
 import { explainVolumes } from "./operations/core/user-requests/explain-volumes.js";
 import { releaseFile } from "./operations/requests.js";
 import { checkStandbys } from "./records/core/check-standbys.js";
-import { dataWarnings, dryRunWarnings } from "./warnings/core/change-warnings.js";
+import { dataWarnings, dryRunWarnings, requestWarnings } from "./warnings/core/change-warnings.js";
 
 export const volumes: Feature = {
   routes: [...archiveRoutes, ...backupRoutes, ...restoreRoutes, ...volumeRoutes],
@@ -28,9 +32,12 @@ export const volumes: Feature = {
     problemRule(["volume.copies"], findSplitDirectories),
     problemRule(BACKUP_PROBLEM_KINDS, findBackupProblems),
     problemRule(["backup.archive"], findArchiveProblems),
+    problemRule(STANDBY_PROBLEM_KINDS, findStandbyProblems),
+    problemRule(["standby.unsent"], findUnsentWrites),
+    problemRule(["node.pool"], findPoolProblems),
   ],
   events: [volumeEvents, earlierBackupEvents],
-  metrics: [backupMetrics],
+  metrics: [backupMetrics, standbyMetrics],
   loadPart: async () => (await import("./manager-part.js")).createPart,
   ownOperations: operationsOnVolumes,
   checkServiceChange(view, service, before) {
@@ -40,6 +47,7 @@ export const volumes: Feature = {
   releaseFile,
   dataWarnings,
   dryRunWarnings,
+  requestWarnings,
   serviceWarnings: (view, { service }) => backupWarnings(view, service),
   explainService: (service, { atMs, view }) => ({
     Circumstances: explainVolumes(view, service, atMs),

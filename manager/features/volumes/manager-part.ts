@@ -3,6 +3,7 @@ import type { ManagerPart, PartContext } from "../../manager-feature.js";
 import { IMAGE_STORE } from "../images/memory.js";
 import { LeaderGrantor } from "./leases/leader-grantor.js";
 import { VOLUME_ACCESS } from "./memory.js";
+import { standbyPoller } from "./monitoring/standby-ages.js";
 import { createVolumeTransport } from "./operations/transport/volume-access.js";
 import { volumeOperationLoop } from "./operations/volume-operation-loop.js";
 import { directoryKeeper } from "./records/directory-keeper.js";
@@ -21,6 +22,7 @@ export function createPart(context: PartContext): ManagerPart {
     loops: () => [
       volumeKeeper(context),
       directoryKeeper(context),
+      standbyPoller({ ...context, volumes: access }),
       volumeOperationLoop({
         ...context,
         volumes: access,

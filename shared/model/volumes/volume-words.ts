@@ -14,7 +14,12 @@ export function copyState({ Role, Unreachable }: ClusterVolume): string {
   return [Role, Unreachable && UNREACHABLE[Unreachable]].filter(Boolean).join(", ");
 }
 
-export function copyOrigin({ From = "", Kind }: NonNullable<ClusterVolume["Origin"]>): string {
+export function copyOrigin({
+  From = "",
+  Kind,
+  MomentAt,
+}: NonNullable<ClusterVolume["Origin"]>): string {
+  if (MomentAt !== undefined) return `taken over from ${From}`;
   const backup = `backup ${From.slice(0, ID_WIDTH)}`.trim();
   return {
     empty: "created empty",

@@ -5,6 +5,7 @@ import type { LostTask } from "../../../../shared/docker-api/drill.js";
 import { nextTimeMs } from "../../../../shared/model/cron.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { livenessLimits } from "../../../../shared/model/liveness-limits.js";
+import { COPY_LEASE } from "../../../../shared/model/standby/replication.js";
 import {
   type Observation,
   returnsAfter,
@@ -21,7 +22,7 @@ import {
 } from "../../../scheduling/volumes/core/model/anonymous-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../volumes/operations/core/replace/recovery-outlook.js";
-import { KEEP_DATA } from "./remedies.js";
+import { ADD_STANDBY, KEEP_DATA, NAME_VOLUME } from "./remedies.js";
 import type { ServiceFacts } from "./service-facts.js";
 import type { SimulatedLoss } from "./simulated-loss.js";
 
@@ -36,8 +37,13 @@ export function judgeReturn(
 ): Observation {
   const { minimum, name, startMs, template } = facts;
   const restore = slowestRestore(loss, tasks);
+  const takesOver = tasks.some(({ FromStandby }) => FromStandby);
+  const noticedMs = detectionMs(loss.before);
+  // The lease runs out from the moment of the loss.
+  const fencing: Phase = [COPY_LEASE.durationMs - noticedMs, "until the lost host is fenced"];
   const phases: readonly Phase[] = [
-    [detectionMs(loss.before), "to notice"],
+    [noticedMs, "to notice"],
+    ...(takesOver && noticedMs < COPY_LEASE.durationMs ? [fencing] : []),
     ...(restore?.phases ?? []),
     [startMs, "to start"],
   ];
@@ -56,8 +62,10 @@ export function judgeReturn(
       LostWrites: Math.round(restore.ageMs) * NS_PER_MS,
       Cause: "recovery",
       Reason: `${start} from a backup (${times.join(", ")}); ${restore.outlook}`,
-      Remedy: `${KEEP_DATA}; or back it up more often (${docsCommand("guides/backups")})`,
+      Remedy: `${ADD_STANDBY}; or ${KEEP_DATA}; or back it up more often (${docsCommand("guides/backups")})`,
     };
+  if (takesOver)
+    return { ...outage, ...judgeTakeover(loss, facts, `${start} from its standby`, times) };
   const volumes = [...writableVolumes(template), ...keptAnonymousVolumes(loss.before, facts)];
   if (volumes.length > 0) {
     const Reason = `${start} without the content of ${someOf(volumes)} (${times.join(", ")})`;
@@ -69,6 +77,23 @@ export function judgeReturn(
     Cause: "restart",
     Reason: `${start} (${times.join(", ")})`,
     Remedy: `if its program allows it, give it at least ${Math.max(1, minimum) + 1} replicas on different hosts${spread}`,
+  };
+}
+
+function judgeTakeover(
+  { before }: SimulatedLoss,
+  facts: ServiceFacts,
+  start: string,
+  times: readonly string[],
+): Omit<Observation, "Verdict"> {
+  const anonymous = keptAnonymousVolumes(before, facts);
+  const lacking = anonymous.length === 0 ? "" : `, without the content of ${someOf(anonymous)}`;
+  return {
+    Cause: "standby",
+    LosesLastWrites: true,
+    ...(anonymous.length > 0 && { LosesVolume: true }),
+    Reason: `${start}${lacking} (${times.join(", ")})`,
+    Remedy: anonymous.length > 0 ? NAME_VOLUME : `if no write may be lost, ${KEEP_DATA}`,
   };
 }
 

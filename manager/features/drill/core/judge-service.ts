@@ -29,7 +29,14 @@ import { recoveryOf } from "../../volumes/operations/core/replace/recovery-outlo
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";
-import { findCause, KEEP_DATA, MORE_MANAGERS, NAME_VOLUME, SHARE_FILES } from "./remedies.js";
+import {
+  ADD_STANDBY,
+  findCause,
+  KEEP_DATA,
+  MORE_MANAGERS,
+  NAME_VOLUME,
+  SHARE_FILES,
+} from "./remedies.js";
 import type { ServiceFacts } from "./service-facts.js";
 import type { SimulatedLoss } from "./simulated-loss.js";
 
@@ -156,10 +163,11 @@ function judgeJob(
   if (lost.some(({ Outcome }) => Outcome === "recovers")) return [judgeReturn(loss, facts, lost)];
   if (!isScheduled(service.frame)) return [];
   const own = loss.copies.filter(
-    ({ Role, Slot }) => Role === "current" && Slot.startsWith(`${name}.`),
+    ({ Role, Slot, Standby }) =>
+      Role === "current" && Slot.startsWith(`${name}.`) && Standby?.State !== "current",
   );
   const reason = `its next run needs the lost volume ${someOf(own.map(({ Name }) => Name))}`;
-  return own.length === 0 ? [] : [unchecked("volume", reason, KEEP_DATA)];
+  return own.length === 0 ? [] : [unchecked("volume", reason, `${ADD_STANDBY}; or ${KEEP_DATA}`)];
 }
 
 function firstNotReplaced(
@@ -238,11 +246,17 @@ function waitsForVolumes(
     return staysDown(
       "volume",
       reason,
-      `${KEEP_DATA}; or let it return from a backup with recover_after (${docsCommand("guides/backups")})`,
+      `${ADD_STANDBY}; or ${KEEP_DATA}; or let it return from a backup with recover_after (${docsCommand("guides/backups")})`,
     );
   const recovery = hasQuorum ? recoveryOf(after, key) : undefined;
   if (recovery?.kind !== "waits")
     return staysDown("volume", `${reason}; a recovery needs a quorum`, MORE_MANAGERS);
+  if (own.some(({ Standby }) => Standby !== undefined))
+    return staysDown(
+      "volume",
+      `${task.Name} waits for ${task.From}, because no standby would take over: ${recovery.reason}`,
+      `let its volumes get a current standby; \`skep volume ls\` says what they lack (${docsCommand("standbys")})`,
+    );
   return staysDown(
     "volume",
     `${reason}; its recovery would fail: ${recovery.reason}`,

@@ -1,4 +1,4 @@
-/** Predicts what backups can do for the volumes of lost nodes. */
+/** Predicts what standbys and backups can do for the volumes of lost nodes. */
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { LostVolume } from "../../../../shared/docker-api/drill.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
@@ -22,6 +22,6 @@ export function predictRecovery(
   if (recovery.kind === "waits") return { NoRecovery: recovery.reason };
   const node = view.node(recovery.nodeId);
   const To = node ? nodeHostname(node) : recovery.nodeId;
-  const afterMs = recovery.kind === "recovers" ? recovery.afterMs : 0;
-  return { Recovery: { After: afterMs * NS_PER_MS, To } };
+  if (recovery.kind === "switches") return { Recovery: { After: 0, To, FromStandby: true } };
+  return { Recovery: { After: recovery.afterMs * NS_PER_MS, To } };
 }

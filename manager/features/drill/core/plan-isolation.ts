@@ -12,9 +12,10 @@ import {
 import { formatTime } from "../../../../shared/model/format-time.js";
 import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../../shared/model/isolation.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { someOf } from "../../../../shared/model/verdict.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
 import { allVolumes, policyOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
+import { currentCopy, hasStandby } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { quorumWithout } from "./predict-loss.js";
@@ -34,7 +35,7 @@ export interface IsolationFacts {
 export function planIsolation(
   view: StoreView,
   node: Node,
-  { Duration, IgnoreMinAvailable = false }: IsolationRequest,
+  { AllowTakeover = false, Duration, IgnoreMinAvailable = false }: IsolationRequest,
   { atMs, members }: IsolationFacts,
 ): Change {
   const durationMs = Duration / NS_PER_MS;
@@ -47,6 +48,7 @@ export function planIsolation(
     otherDrill(view, atMs) ??
     harmToCluster(view, node, members) ??
     earlyRecovery(view, node, durationMs) ??
+    (AllowTakeover ? undefined : takeover(view, node)) ??
     (IgnoreMinAvailable ? undefined : belowMinimum(view, node));
   if (refusalReason !== undefined)
     throw new FailedPreconditionError(`cannot isolate ${nodeHostname(node)}: ${refusalReason}`);
@@ -93,6 +95,15 @@ function belowMinimum(view: StoreView, node: Node): string | undefined {
   const obstacles = minimumViolations(view, view.tasksOfNode(node.id));
   if (obstacles.length === 0) return undefined;
   return `${obstacles.join("; ")}, including those of this node. Use --ignore-min-available to accept the outage`;
+}
+
+/** A takeover is real, and so is its loss of writes. */
+function takeover(view: StoreView, node: Node): string | undefined {
+  const keys = allVolumes(view)
+    .filter((volume) => hasStandby(view, volume) && currentCopy(volume)?.nodeId === node.id)
+    .map(({ key }) => key);
+  if (keys.length === 0) return undefined;
+  return `the standby of ${someOf(keys)} would really take over, without the last seconds of writes, which stay in a kept copy. Use --allow-takeover to accept that`;
 }
 
 /** A recovery gives up all that was written since the last backup, which no drill may cause. */

@@ -215,9 +215,9 @@ function predictTask(after: StoreView, task: Task, volumes: readonly LostVolume[
   if (active.length === 0)
     return { ...shown, Outcome: "stops", Reason: "its restart policy does not replace it" };
   const own = volumes.filter(({ Tasks }) => Tasks.includes(shown.Name));
-  const { To } = own[0]?.Recovery ?? {};
+  const { FromStandby, To } = own[0]?.Recovery ?? {};
   if (To !== undefined && own.every(({ Recovery }) => Recovery !== undefined))
-    return { ...shown, Outcome: "recovers", To };
+    return { ...shown, Outcome: "recovers", To, ...(FromStandby && { FromStandby }) };
   const absence = whyTaskStaysOnDownNode(after, task);
   if (absence !== undefined) return { ...shown, Outcome: "stays", Reason: absence };
   return { ...shown, Outcome: "stops", Reason: "the managers cannot replace it without a quorum" };

@@ -5,6 +5,8 @@ export const MORE_MANAGERS = `have at least three reachable managers, of which m
 
 export const KEEP_DATA = `replicate the data: \`skep add postgres\` for PostgreSQL (${docsCommand("guides/postgres")}), or a bucket or a share for files (${docsCommand("uploads")})`;
 
+export const ADD_STANDBY = `give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (${docsCommand("standbys")})`;
+
 export const SHARE_FILES = `keep the files in a bucket, or in a volume on a share outside the cluster (${docsCommand("uploads")})`;
 
 export const NAME_VOLUME = `give the data a named volume with backups, or, if it is only a cache, give the containers the label skep.anonymous-volumes=renew (${docsCommand("anonymous-volumes")})`;

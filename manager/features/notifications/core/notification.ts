@@ -104,6 +104,8 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
     case "volume moved":
     case "volume reverted":
       return create("volume.changed", `Volume ${name} was ${action}${because}`);
+    case "volume taken-over":
+      return create("volume.changed", `A standby has taken over from a lost host${because}`);
     case "volume kept":
       return create(
         "volume.changed",

@@ -12,7 +12,10 @@ import { findNode } from "../../../api/lookup/core/find-object.js";
 import { disconnection, pathId, queryFlag, queryText } from "../../../api/request-input.js";
 import { type RequestWithId, type Route, route } from "../../../api/route.js";
 import { volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { VOLUME_ACCESS } from "../memory.js";
+import { type StandbyAnswers, standbyNodeIds } from "../monitoring/core/show-standby.js";
+import { askStandbys } from "../monitoring/standby-ages.js";
 import { copyToAccess } from "../operations/core/user-requests/choose-copy.js";
 import { listCopies, listVolumes } from "../operations/core/user-requests/list-volumes.js";
 import { planRestore, restoreTimeMs } from "../operations/core/user-requests/plan-restore.js";
@@ -31,23 +34,31 @@ import { untilReported } from "./until-reported.js";
 
 export const volumeRoutes: readonly Route[] = [
   route("GET /skep/v1/volumes", {
-    summary: "The copies of volumes; with `?all=1` also lost ones",
+    summary:
+      "The copies of volumes; with `?all=1` also lost ones, with `?ages=1` the ages of standbys",
     role: "viewer",
-    handle: async (request, context) =>
-      await readCommitted(context, queryFlag(request, "all") ? listCopies : listVolumes),
+    handle: async (request, context, reply) => {
+      const list = queryFlag(request, "all") ? listCopies : listVolumes;
+      return queryFlag(request, "ages")
+        ? await readWithAges(context, disconnection(reply), list)
+        : await readCommitted(context, (view) => list(view));
+    },
   }),
 
   route("GET /skep/v1/volume-status", {
     summary: "All volumes with their copies, policies and operations",
     role: "viewer",
-    handle: async (_request, context) => await readCommitted(context, showVolumes),
+    handle: async (_request, context, reply) =>
+      await readWithAges(context, disconnection(reply), showVolumes),
   }),
 
   route("GET /skep/v1/volumes/:id", {
     summary: "One volume with its copies, its policy and its operations",
     role: "viewer",
-    handle: async (request, context) =>
-      await readCommitted(context, (view) => showVolume(view, pathId(request))),
+    handle: async (request, context, reply) =>
+      await readWithAges(context, disconnection(reply), (view, answers) =>
+        showVolume(view, pathId(request), answers),
+      ),
   }),
 
   route("DELETE /skep/v1/volumes/:id", {
@@ -122,6 +133,21 @@ export const volumeRoutes: readonly Route[] = [
   ...volumeOperationRoutes,
   ...hostDataRoutes,
 ];
+
+async function readWithAges<T>(
+  context: ApiContext,
+  signal: AbortSignal,
+  show: (view: StoreView, answers: StandbyAnswers) => T,
+): Promise<T> {
+  const { clock } = context;
+  const { memory, store } = await readCommitted(context, (_view, manager) => manager);
+  const nodeIds = standbyNodeIds(store.committed);
+  const byNode =
+    nodeIds.length === 0
+      ? new Map()
+      : await askStandbys({ clock, volumes: memory.get(VOLUME_ACCESS) }, nodeIds, signal);
+  return show(store.committed, { atMs: clock.wallMs(), byNode });
+}
 
 /** A client of an earlier release that moves a volume sends the labels of the original. Any other upload is a restore. */
 async function newVolume(

@@ -1,15 +1,17 @@
 /** Why does a task wait for the node of its data, and what can a user do about it? */
 import { describeNodeState, type Node, nodeHostname } from "../../../../shared/model/node.js";
-import type { Service } from "../../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { describeWait } from "./directories/host-ties.js";
 import { moveCommand } from "./lookup/advice.js";
-import { sameNameVolumes } from "./lookup/read-volumes.js";
+import { operationOf, sameNameVolumes } from "./lookup/read-volumes.js";
 import { volumesOfSlot } from "./lookup/volume-users.js";
 import { userOfTask } from "./model/mounts.js";
+import { isFromStandby } from "./model/operation-kinds.js";
+import { hasStandby } from "./model/volume-state.js";
 import { type SlotVolumes, volumeNamesOn } from "./placement/slot-volumes.js";
 import { staysOnNode, tieOfSlot } from "./volume-node.js";
 
@@ -34,7 +36,19 @@ export function whyTaskStaysOnDownNode(view: StoreView, task: Task): string | un
   const tied = describeTiedTask(view, task, describeNodeState(node));
   if (tied !== undefined) return tied;
   const template = view.revision(service.id, task.revision)?.template ?? {};
-  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? `it was relocated to node ${nodeHostname(node)}`}, which ${describeNodeState(node)}`;
+  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? `it was relocated to node ${nodeHostname(node)}`}, which ${describeNodeState(node)}${describeStandby(view, task)}`;
+}
+
+/** A clause with its separator; empty unless the task's volumes have a standby. */
+function describeStandby(view: StoreView, task: Task): string {
+  const user = userOfTask(view, task);
+  const volumes = user ? volumesOfSlot(view, user.service, user.slot, task.revision) : [];
+  const volume = volumes.find((own) => hasStandby(view, own));
+  if (user === undefined || volume === undefined) return "";
+  const standby = `the standby on ${volume.standby?.node?.hostname ?? ""}`;
+  const running = operationOf(view, volume.key);
+  if (running && isFromStandby(running)) return `; ${standby} is taking over: ${running.step}`;
+  return `; ${standby} has not taken over: see \`skep service explain ${serviceName(user.service.frame)}\``;
 }
 
 /** `volume "data" is on node host2`; undefined if the template has no local volumes. */

@@ -18,7 +18,7 @@ import { allOperations, findDistributed, findVolume, operationOf } from "./looku
 import { tasksOfVolume, volumesOfSlot } from "./lookup/volume-users.js";
 import { tasksOnShare } from "./model/distributed.js";
 import type { VolumeUser } from "./model/mounts.js";
-import { isCommitted, isDistributed, stopOf } from "./model/operation-kinds.js";
+import { isCommitted, isDistributed, nounOf, stopOf } from "./model/operation-kinds.js";
 
 /** Why no task of this slot and revision may start now; undefined if they may. */
 export function stopReason(
@@ -45,7 +45,7 @@ export function describeStopped(
   for (const { operation, stop } of operationsWithStop(view)) {
     const volume = volumes().find(({ key }) => stop.volumes.includes(key));
     if (volume !== undefined)
-      return `stopped for the ${operation.operation} of volume "${volume.name}"`;
+      return `stopped for the ${nounOf(operation)} of volume "${volume.name}"`;
   }
   return undefined;
 }

@@ -6,7 +6,11 @@ import { mapInSteps, type Steps } from "../../../../../shared/core/steps.js";
 import { findDifferences } from "../../../../../shared/differences.js";
 import type { ServicePlan } from "../../../../../shared/docker-api/plan-and-explain.js";
 import type { RouteMove } from "../../../../../shared/docker-api/routes.js";
-import type { Difference, VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
+import type {
+  Difference,
+  PlannedStandbys,
+  VolumeMove,
+} from "../../../../../shared/docker-api/stack-plan.js";
 import { assert } from "../../../../../shared/errors/assert.js";
 import { ClusterError } from "../../../../../shared/errors/cluster-error.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
@@ -38,6 +42,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { checkRouterObjects } from "../../../routes/check-routes.js";
 import { switchRoutes } from "../../../routes/route-owners.js";
 import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.js";
+import { planStandbys } from "../../../volumes/warnings/core/standby-plan.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 import { simulateMove } from "./core/volume-moves.js";
@@ -126,6 +131,7 @@ export interface StackOutcome {
   readonly volumeMoves: readonly VolumeMove[];
   /** The warnings about the stack as a whole. */
   readonly warnings: readonly string[];
+  readonly newStandbys: PlannedStandbys | undefined;
 }
 
 export function dryRunStack(input: DryRunInput, changes: StackChanges): Steps<StackOutcome> {
@@ -172,13 +178,25 @@ class StackDryRun {
     yield* mapInSteps(refused, (change) => this.#changeService(change, { isPostponed: true }));
     yield* mapInSteps(removeLast, (service) => this.#remove(service));
 
+    const changed = names
+      .map((name) => view.serviceByName(name))
+      .filter((service) => service !== undefined);
+    const standbys = planStandbys(view, { before, changed });
     const warnings = [
       ...mountWarnings(view, mounts),
       ...policyWarnings(view, before),
+      ...standbys.warnings,
       ...nameWarnings(view, names, lookups),
     ];
     const volumeMoves = this.#taken.moves;
-    return { view, services: this.#outcomes, refusals: this.#refusals, volumeMoves, warnings };
+    return {
+      view,
+      services: this.#outcomes,
+      refusals: this.#refusals,
+      volumeMoves,
+      warnings,
+      newStandbys: standbys.gained,
+    };
   }
 
   #takeVolumesAlong(): void {

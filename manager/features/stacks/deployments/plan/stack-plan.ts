@@ -89,7 +89,7 @@ export function* planStackChanges(
   const files = fileChanges(input, request);
   const removeFirst = yield* mapInSteps(Remove, (id) => findService(view, id));
   const removedNames = new Set(removeFirst.map(({ frame }) => serviceName(frame)));
-  const { services, volumeMoves, warnings } = yield* dryRunStack(input, {
+  const { newStandbys, services, volumeMoves, warnings } = yield* dryRunStack(input, {
     stack: Services[0]?.Spec?.Labels?.[STACK_LABEL] ?? "",
     removeFirst,
     moves: request.RouteMoves ?? [],
@@ -112,6 +112,7 @@ export function* planStackChanges(
     Services: services.map(stepOf),
     ...(volumeMoves.length > 0 && { VolumeMoves: volumeMoves }),
     ...(services.map(effectOf).some(lacksRepository) && { LacksRepository: true }),
+    ...(newStandbys && { NewStandbys: newStandbys }),
     Warnings: [
       ...warningsOf(services.map(effectOf)),
       ...warnings,

@@ -9,17 +9,20 @@ import {
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { hasOnlyHistory } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { showStandby, type StandbyAnswers } from "../../monitoring/core/show-standby.js";
 import { listCopies } from "../../operations/core/user-requests/list-volumes.js";
 import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
-export function showVolumes(view: StoreView): VolumeStatus[] {
+export function showVolumes(view: StoreView, answers?: StandbyAnswers): VolumeStatus[] {
   const copies = new Multimap<ClusterVolume>();
-  for (const copy of listCopies(view)) copies.add(copy.Key ?? "", copy);
+  for (const copy of listCopies(view, answers)) copies.add(copy.Key ?? "", copy);
   const volumes = allVolumes(view).filter(
     (volume) => !hasOnlyHistory(volume) || operationOf(view, volume.key) !== undefined,
   );
-  return volumes.map(({ backups, key, name, options, policy, slots }) => {
+  return volumes.map((volume) => {
+    const { backups, key, name, options, policy, slots } = volume;
+    const Standby = showStandby(view, volume, answers);
     const running = operationOf(view, key);
     const [last] = backups.snapshots;
     return {
@@ -31,6 +34,7 @@ export function showVolumes(view: StoreView): VolumeStatus[] {
       Options: options.driver,
       Labels: options.labels,
       ...(policy && { Policy: policy.settings }),
+      ...(Standby && { Standby }),
       ...(last && { LastBackup: showSnapshot(last) }),
       ...(running && { Running: showRunning(running) }),
       History: backups.history.map(showEnded),
@@ -42,8 +46,12 @@ export function showVolumes(view: StoreView): VolumeStatus[] {
  * @param reference the key of the volume, or the name of one of its copies
  * @throws NotFoundError
  */
-export function showVolume(view: StoreView, reference: string): VolumeStatus {
-  const all = showVolumes(view);
+export function showVolume(
+  view: StoreView,
+  reference: string,
+  answers?: StandbyAnswers,
+): VolumeStatus {
+  const all = showVolumes(view, answers);
   const found =
     all.find(({ Key }) => Key === reference) ??
     all.find(({ Copies }) => Copies.some(({ Name }) => Name === reference));

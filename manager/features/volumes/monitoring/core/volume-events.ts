@@ -2,13 +2,20 @@
 import { isBackupOperation } from "../../../../../shared/model/backup.js";
 import type { StoredRecord } from "../../../../../shared/records/record.js";
 import type { VolumeCopy, VolumeFacts } from "../../../../../shared/records/volume.js";
-import type { EndedOperation } from "../../../../../shared/records/volume-operation.js";
+import type {
+  EndedOperation,
+  VolumeOperation,
+} from "../../../../../shared/records/volume-operation.js";
 import type {
   Attributes,
   ClusterEvent,
   EventContext,
 } from "../../../../monitoring/events/core/cluster-event.js";
 import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  isCommitted,
+  isFromStandby,
+} from "../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { StoreEvent } from "../../../../store/core/change.js";
 import { recordChange } from "../../../../store/records/core/read-records.js";
 
@@ -20,6 +27,8 @@ export function volumeEvents(change: StoreEvent, context: EventContext): readonl
     const { by, operation, volumes } = after.facts;
     return volumes.map((key) => operationEvent(key, { by, operation }, after.updatedAtMs));
   }
+  if (after?.kind === "volume-operation" && before?.kind === "volume-operation")
+    return takeoverEvents(before.facts, after.facts, after.updatedAtMs);
   if (after === undefined) return [];
   // A new record may take over the history of an earlier release.
   const known = before
@@ -45,6 +54,23 @@ export function volumeEvents(change: StoreEvent, context: EventContext): readonl
     ...kept.map(({ hostname, id }) => event("kept", { copy: id, node: hostname })),
     ...(before.facts.policy && !after.facts.policy ? [event("policy-removed", {})] : []),
   ];
+}
+
+/** The services of a takeover may take minutes to start, so its event follows the commit, and not its end. */
+function takeoverEvents(
+  before: VolumeOperation,
+  after: VolumeOperation,
+  atMs: number,
+): ClusterEvent[] {
+  if (!isFromStandby(after) || isCommitted(before) || !isCommitted(after)) return [];
+  const [key = ""] = after.volumes;
+  const attributes = {
+    name: key,
+    volumes: after.volumes.join(),
+    trigger: after.by,
+    message: after.committed.message,
+  };
+  return [{ type: "volume", action: "taken-over", id: key, attributes, atMs }];
 }
 
 function historyOf({ facts, kind }: StoredRecord): readonly EndedOperation[] {

@@ -2,6 +2,7 @@
  * The families of operations on volumes, and the questions that other code asks about an operation of any kind.
  * In memory, a field that a write has removed can still be present as undefined. So `in` alone answers none of them.
  */
+import { operationNoun } from "../../../../../shared/model/operation-noun.js";
 import type {
   DistributedBackup,
   DistributedRestore,
@@ -65,6 +66,12 @@ export function isFromStandby(operation: object): boolean {
 export function isCommitted(operation: VolumeOperation | undefined): operation is Committed {
   const committed = operation && "committed" in operation ? operation.committed : undefined;
   return committed !== undefined;
+}
+
+/** The name of the operation in a sentence. */
+export function nounOf(operation: VolumeOperation): string {
+  if (isConversion(operation)) return "conversion";
+  return isFromStandby(operation) ? "takeover" : operationNoun(operation.operation);
 }
 
 export function isAutomatic(operation: VolumeOperation | undefined): boolean {

@@ -4,6 +4,7 @@ import { docsCommand } from "../../../../../../shared/model/docs-command.js";
 import { isDown } from "../../../../../../shared/model/node.js";
 import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
 import type { Service } from "../../../../../../shared/model/service.js";
+import { standbyTrouble } from "../../../../../../shared/model/standby/standby-words.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { slotKey } from "../../../../../orchestration/orchestrator/core/slot.js";
@@ -16,11 +17,13 @@ import {
   volumesOfSlot,
 } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import { declaredSources } from "../../../../../scheduling/volumes/core/model/distributed.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import {
   currentNode,
   isReplica,
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { showStandby } from "../../../monitoring/core/show-standby.js";
 import { homeOf } from "../copies.js";
 import { recoveryOf } from "../replace/recovery-outlook.js";
 
@@ -39,7 +42,7 @@ function explainVolume(view: StoreView, volume: Volume, atMs: number): string[] 
   const { backups, copies, key } = volume;
   const running = operationOf(view, key);
   if (running !== undefined)
-    return [`a ${operationNoun(running.operation)} of volume "${key}" is running: ${running.step}`];
+    return [`a ${nounOf(running)} of volume "${key}" is running: ${running.step}`];
   const lines: string[] = [];
   const [last] = backups.history;
   if (last?.result === "failed")
@@ -55,8 +58,10 @@ function explainVolume(view: StoreView, volume: Volume, atMs: number): string[] 
     lines.push(
       `volume "${key}" has kept copies on ${[...hosts].join(", ")}: see \`skep volume ls\``,
     );
-  if (homeOf(view, volume) === undefined) lines.push(...describeLoss(view, volume, atMs));
-  return lines;
+  if (homeOf(view, volume) === undefined) return [...lines, ...describeLoss(view, volume, atMs)];
+  const standby = showStandby(view, volume);
+  const trouble = standby && standbyTrouble(standby);
+  return trouble === undefined ? lines : [...lines, `volume "${key}" ${trouble}`];
 }
 
 function describeLoss(view: StoreView, volume: Volume, atMs: number): string[] {
@@ -94,5 +99,7 @@ function describeNoBackup(view: StoreView, volume: Volume): string[] {
     tasksOfVolume(view, volume).some(({ desired }) => shouldRun(desired));
   if (!isAwaited || isReplica(view, volume)) return volume.policy ? [fact] : [];
   const page = docsCommand("volumes when-the-node-is-not-available");
-  return [`${fact}; if its node does not return, see ${page}`];
+  return [
+    `${fact}; if its node does not return, see ${page}. With \`x-standby: true\`, a volume outlasts its node`,
+  ];
 }

@@ -26,16 +26,19 @@ import { isReplica } from "../../../../../scheduling/volumes/core/model/volume-s
 import { volumeNamesOn } from "../../../../../scheduling/volumes/core/placement/slot-volumes.js";
 import { volumePlace } from "../../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { showStandby, type StandbyAnswers } from "../../../monitoring/core/show-standby.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { recoveryOf } from "../replace/recovery-outlook.js";
 
 /** The copies of named volumes that nodes of the cluster have, ordered by name and then by host. */
-export function listVolumes(view: StoreView): ClusterVolume[] {
-  return listCopies(view).filter((copy) => !isOnNoNode(copy) && copy.Anonymous === undefined);
+export function listVolumes(view: StoreView, answers?: StandbyAnswers): ClusterVolume[] {
+  return listCopies(view, answers).filter(
+    (copy) => !isOnNoNode(copy) && copy.Anonymous === undefined,
+  );
 }
 
 /** As `listVolumes`, with anonymous volumes and the copies that only their records still name. */
-export function listCopies(view: StoreView): ClusterVolume[] {
+export function listCopies(view: StoreView, answers?: StandbyAnswers): ClusterVolume[] {
   const reported = new Map(
     reportedCopies(view).map((copy) => [`${copy.NodeID}/${copy.Name}`, copy]),
   );
@@ -49,11 +52,13 @@ export function listCopies(view: StoreView): ClusterVolume[] {
       reported.delete(place);
       if (report === undefined && copy.role === "scratch") continue;
       const Unreachable = whyUnreachable(node, report);
+      const Standby = copy.role === "current" ? showStandby(view, volume, answers) : undefined;
       copies.push({
         ...showCopy(volume, copy),
         ...report,
         ...common,
         ...(Unreachable && { Unreachable }),
+        ...(Standby && { Standby }),
       });
     }
   }
@@ -89,7 +94,7 @@ function whyUnreachable(
 }
 
 function showCopy({ slots }: Volume, copy: VolumeCopy): ClusterVolume {
-  const { atMs, from, kind } = copy.origin;
+  const { atMs, from, kind, momentMs } = copy.origin;
   return {
     Name: copy.name,
     NodeID: copy.nodeId,
@@ -98,7 +103,12 @@ function showCopy({ slots }: Volume, copy: VolumeCopy): ClusterVolume {
     Tasks: [],
     CopyID: copy.id,
     Role: copy.role,
-    Origin: { Kind: kind, At: formatTime(atMs), ...(from !== undefined && { From: from }) },
+    Origin: {
+      Kind: kind,
+      At: formatTime(atMs),
+      ...(from !== undefined && { From: from }),
+      ...(momentMs !== undefined && { MomentAt: formatTime(momentMs) }),
+    },
     ...(copy.snapshot !== undefined && { IsSnapshot: true }),
     ...(copy.replacedAtMs !== undefined && { ReplacedAt: formatTime(copy.replacedAtMs) }),
   };

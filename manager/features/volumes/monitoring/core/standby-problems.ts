@@ -1,0 +1,193 @@
+/** Finds the standbys that are missing, late or not started. The volumes of a set share one finding. */
+import { formatDuration } from "../../../../../shared/core/format-duration.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../../shared/core/time.js";
+import { docsCommand } from "../../../../../shared/model/docs-command.js";
+import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import { formatUtc } from "../../../../../shared/model/timestamp.js";
+import { someOf } from "../../../../../shared/model/verdict.js";
+import type { Volume } from "../../../../../shared/records/volume.js";
+import { type Finding, type RuleInput } from "../../../../monitoring/problems/core/finding.js";
+import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
+import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
+import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { allSets } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import {
+  currentCopy,
+  currentNode,
+} from "../../../../scheduling/volumes/core/model/volume-state.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { slotsOf } from "../../operations/core/copies.js";
+import { recoveryOf } from "../../operations/core/replace/recovery-outlook.js";
+import { isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
+import { failedConversions, needsConversion } from "../../operations/core/standbys/convert.js";
+import {
+  hasLostPrimary,
+  isInMoment,
+  reportedMoment,
+} from "../../operations/core/standbys/standby-moment.js";
+import { poolFindingKey } from "./pool-problems.js";
+import { type StandbyState, standbyStateOf, type WithNode } from "./standby-state.js";
+
+export const STANDBY_PROBLEM_KINDS = [
+  "standby.missing",
+  "standby.late",
+  "standby.conversion",
+  "standby.waiting",
+] as const;
+
+type StandbyFinding = Finding<(typeof STANDBY_PROBLEM_KINDS)[number]>;
+type Details = Omit<StandbyFinding, "stacks" | "subject">;
+
+/** The leader waits up to five minutes for a standby that reboots, and the next one must then be chosen. */
+const MISSING_MS = 6 * MINUTE_MS;
+/** As for a host that is down while a user works on it. */
+const MAINTENANCE_MS = 15 * MINUTE_MS;
+/** A conversion or a first transfer of some hundred gigabytes ends within this time. */
+const FIRST_COPY_MS = 6 * HOUR_MS;
+/** A cause must not change all the time, so it gives the last of these that an age has passed. */
+const AGE_STEPS_MS = [
+  30 * SECOND_MS,
+  MINUTE_MS,
+  5 * MINUTE_MS,
+  15 * MINUTE_MS,
+  HOUR_MS,
+  6 * HOUR_MS,
+  DAY_MS,
+];
+
+interface Member {
+  readonly volume: Volume;
+  readonly state: StandbyState;
+}
+
+export function findStandbyProblems(input: Pick<RuleInput, "nowMs" | "view">): StandbyFinding[] {
+  const { view } = input;
+  // These have a setting that cannot be applied, and so are in no set.
+  const ignored = allVolumes(view).filter(({ standby }) => standby === undefined);
+  return [...allSets(view), ...ignored.map((volume) => [volume])].flatMap((set) => {
+    const members = set.flatMap((volume): Member[] => {
+      const state = standbyStateOf(view, volume);
+      return state === undefined ? [] : [{ volume, state }];
+    });
+    const findings = new Map<string, StandbyFinding>();
+    for (const member of members) {
+      const alike = members.filter(({ state }) => state.kind === member.state.kind);
+      const details = judge(input, member, nameVolumes(alike));
+      if (details === undefined || findings.has(details.kind)) continue;
+      const { key, standby } = member.volume;
+      const stacks = standby?.stack ? [standby.stack] : [];
+      findings.set(details.kind, { ...details, subject: { Type: "volume", Name: key }, stacks });
+    }
+    return [...findings.values()];
+  });
+}
+
+function nameVolumes(members: readonly Member[]): string {
+  const keys = members.map(({ volume }) => volume.key);
+  return `${keys.length === 1 ? "volume" : "volumes"} ${someOf(keys)}`;
+}
+
+/** @param names `volume data`, or `volumes data, files` */
+function judge(
+  { nowMs, view }: Pick<RuleInput, "nowMs" | "view">,
+  { state, volume }: Member,
+  names: string,
+): Details | undefined {
+  if (state.kind === "taking-over" || slotsOf(view, [volume]).length === 0) return undefined;
+  if (hasLostPrimary(view, volume))
+    return "node" in state
+      ? notStarted(view, volume, { names, nowMs, standby: state.node })
+      : undefined;
+  const [failure] = needsConversion(view, volume) ? failedConversions(volume) : [];
+  if (failure !== undefined)
+    return {
+      kind: "standby.conversion",
+      severity: "warning",
+      cause: `Volume ${volume.key} has no standby, because its move into the pool of ${currentCopy(volume)?.hostname ?? ""} failed: ${failure.message}`,
+      remedy: `Remove that cause. The services go on with the unchanged volume, and Skep tries again after 5 minutes, and then more rarely. \`skep volume inspect ${volume.key}\` shows the attempts.`,
+    };
+  if (!("node" in state)) return missing(view, volume, names, state);
+  if (state.obstacle !== undefined)
+    return missing(view, volume, names, { kind: "none", reason: state.obstacle });
+  return state.kind === "current" ? undefined : late(view, volume, { names, nowMs }, state);
+}
+
+function missing(
+  view: StoreView,
+  volume: Volume,
+  names: string,
+  { kind, reason }: Exclude<StandbyState, WithNode>,
+): Details {
+  const others = view.nodes().filter(({ id }) => id !== currentCopy(volume)?.nodeId);
+  const waitMs = others.some((node) => isInMaintenance(view, node)) ? MAINTENANCE_MS : MISSING_MS;
+  return {
+    kind: "standby.missing",
+    severity: "warning",
+    cause: `No standby could take over the ${names}: ${reason}`,
+    remedy: `Remove that cause, or add a host on which the services fit. Skep then makes the standby by itself. See ${docsCommand("standbys")}.`,
+    opensAfterMs: kind === "preparing" ? FIRST_COPY_MS : waitMs,
+    causedBy: [...downNodeKeys(view, others), ...view.nodes().map(poolFindingKey)],
+  };
+}
+
+function late(
+  view: StoreView,
+  volume: Volume,
+  { names, nowMs }: { readonly names: string; readonly nowMs: number },
+  { error, lateSinceMs, node }: WithNode,
+): Details | undefined {
+  const maxAgeMs = volume.standby?.maxAgeMs ?? 0;
+  // Up to its limit, a late standby is still started.
+  if (lateSinceMs !== undefined && nowMs - lateSinceMs <= maxAgeMs) return undefined;
+  const hosts = [currentNode(view, volume), node].filter((host) => host !== undefined);
+  const state =
+    lateSinceMs === undefined
+      ? "has no complete copy yet"
+      : `is ${describeAge(lateSinceMs, nowMs)}, and would not be started by itself`;
+  const isFirstTransfer = lateSinceMs === undefined && error === undefined;
+  const waitMs = hosts.some((host) => isInMaintenance(view, host)) ? MAINTENANCE_MS : MINUTE_MS;
+  return {
+    kind: "standby.late",
+    severity: "warning",
+    cause: `The standby of the ${names} on ${nodeHostname(node)} ${state}${error === undefined ? "" : `: ${error}`}`,
+    remedy: `Let ${currentCopy(volume)?.hostname ?? ""} reach ${nodeHostname(node)} on the port of skepd, usually 2377/tcp (${docsCommand("firewall")}), and check the disks and the network of both hosts. \`journalctl -u skepd\` shows each side. The standby then catches up by itself.`,
+    opensAfterMs: isFirstTransfer ? FIRST_COPY_MS : waitMs,
+    causedBy: hosts.map(poolFindingKey),
+  };
+}
+
+interface Loss {
+  readonly names: string;
+  readonly nowMs: number;
+  readonly standby: Node;
+}
+
+/** It is no effect of the lost host's problem, because only a problem of its own shows its remedy. */
+function notStarted(
+  view: StoreView,
+  volume: Volume,
+  { names, nowMs, standby }: Loss,
+): Details | undefined {
+  const recovery = recoveryOf(view, volume.key, nowMs);
+  const moment = reportedMoment(view, volume);
+  if (recovery.kind !== "waits" || !isInMoment(volume, moment)) return undefined;
+  const primary = currentNode(view, volume);
+  const host = currentCopy(volume)?.hostname ?? "";
+  const isTooOld = nowMs - moment.takenAtMs > (volume.standby?.maxAgeMs ?? Infinity);
+  const subject = `Host ${host} is lost, and the standby of the ${names} on ${nodeHostname(standby)} is not started`;
+  const command = standbyCommand(view, volume);
+  return {
+    kind: "standby.waiting",
+    severity: "critical",
+    cause: isTooOld
+      ? `${subject}, because it is ${describeAge(moment.takenAtMs, nowMs)}`
+      : `${subject}: ${recovery.reason}`,
+    remedy: `If ${host} can return soon, bring it back, which loses nothing. To go on without what the standby lacks, ${isTooOld ? "" : "remove that cause, or "}run ${command}.`,
+    ...(primary && isInMaintenance(view, primary) && { opensAfterMs: MAINTENANCE_MS }),
+  };
+}
+
+function describeAge(takenAtMs: number, nowMs: number): string {
+  const stepMs = AGE_STEPS_MS.findLast((ms) => nowMs - takenAtMs > ms) ?? 0;
+  return `more than ${formatDuration(stepMs)} old (from ${formatUtc(takenAtMs)})`;
+}

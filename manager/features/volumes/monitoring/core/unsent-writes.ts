@@ -1,0 +1,65 @@
+/** Finds the copies of former primaries that have returned. Each may have writes that its standby lacked. */
+import { shellWord } from "../../../../../shared/core/shell-word.js";
+import { Multimap } from "../../../../../shared/core/multimap.js";
+import { formatUtc } from "../../../../../shared/model/timestamp.js";
+import { someOf } from "../../../../../shared/model/verdict.js";
+import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
+import { revertCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
+import { allVolumes, nodeOfCopy } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { groupOf } from "../../records/core/volume-group.js";
+
+interface Returned {
+  readonly volume: Volume;
+  readonly copy: VolumeCopy;
+}
+
+/** There is one finding for each takeover. */
+export function findUnsentWrites({ view }: Pick<RuleInput, "view">): Finding<"standby.unsent">[] {
+  const takeovers = new Multimap<Returned>();
+  for (const volume of allVolumes(view))
+    for (const copy of volume.copies.filter((kept) => hasReturned(view, kept)))
+      takeovers.add(`${copy.nodeId} ${copy.replacedAtMs ?? 0}`, { volume, copy });
+  return [...takeovers.keys()].flatMap((takeover) => findingOf(view, takeovers.get(takeover)));
+}
+
+/** A host chooses the ids of its copies, and users paste remedies into a shell. */
+function asArgument(name: string): string {
+  return /^[\w.-]+$/.test(name) ? name : shellWord(name);
+}
+
+/** The remedy needs the name that the copy gets when it is set aside. */
+function hasReturned(view: StoreView, copy: VolumeCopy): boolean {
+  if (copy.role !== "kept" || copy.unsentSinceMs === undefined) return false;
+  return copy.renameTo === undefined && nodeOfCopy(view, copy)?.status.state === "ready";
+}
+
+function findingOf(view: StoreView, all: readonly Returned[]): Finding<"standby.unsent">[] {
+  const [first] = all;
+  if (first === undefined) return [];
+  const { hostname, name, unsentSinceMs = 0 } = first.copy;
+  const keys = all.map(({ volume }) => volume.key);
+  const names = all.map(({ copy }) => asArgument(copy.name));
+  const copies = all.length === 1 ? "copy" : "copies";
+  // A revert takes the rest of the volume's group along.
+  const reverts = all
+    .filter(
+      ({ volume }) =>
+        groupOf(view, volume.key).find(({ key }) => keys.includes(key))?.key === volume.key,
+    )
+    .map(({ copy, volume }) => revertCommand(view, volume, copy));
+  return [
+    {
+      kind: "standby.unsent",
+      subject: { Type: "volume", Name: name },
+      severity: "warning",
+      cause: `Host ${hostname} has returned after a standby took over ${someOf(keys)}. What it wrote after ${formatUtc(unsentSinceMs)} is only in the kept ${copies} ${someOf(names)}`,
+      remedy:
+        `To look at the files, run \`skep volume backup ${asArgument(name)} kept.tar\`. ` +
+        `If you need nothing of them, run \`skep volume rm ${names.join(" ")}\`. ` +
+        `To return to them, and set aside all that was written since the takeover, run ${reverts.join(" and ")}.`,
+      stacks: [...new Set(all.map(({ volume }) => volume.standby?.stack ?? ""))].filter(Boolean),
+    },
+  ];
+}
