@@ -10,6 +10,7 @@ export const AGENT_MARKS = {
     "skep.node.id",
     "skep.task.id",
     "skep.volume.node",
+    "skep.volume.pool",
   ],
   volume: [
     "skep.copy",

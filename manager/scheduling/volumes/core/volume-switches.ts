@@ -83,7 +83,7 @@ function describeSwitch(
   const [last] = backups.history;
   return last?.operation === "move" && last.result === "failed"
     ? `the move of volume ${key} to its standby has failed, and is tried again: ${last.message}`
-    : `volume ${key} is yet to move to its standby (\`skep node drain --plan\` shows any obstacle)`;
+    : `volume ${key} is yet to move to its standby (\`skep node drain --plan NODE\` shows any obstacle)`;
 }
 
 function isDraining(node: Node, atMs: number): boolean {

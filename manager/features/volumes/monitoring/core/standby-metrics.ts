@@ -26,14 +26,14 @@ export function standbyMetrics(
     limits.push({ labels, value: standby.MaxAgeSeconds });
   }
   return [
-    gauge("skep_standby_state", "1 for the state of a volume's standby.", states),
+    gauge("skep_volume_standby_state", "1 for the state of a volume's standby.", states),
     gauge(
-      "skep_standby_age_seconds",
+      "skep_volume_standby_age_seconds",
       "The age of a volume's standby, as the leader measures it every 10 s.",
       ages,
     ),
     gauge(
-      "skep_standby_max_age_seconds",
+      "skep_volume_standby_max_age_seconds",
       "The age up to which a volume's standby is started without a user.",
       limits,
     ),

@@ -120,7 +120,7 @@ function describeProblem({ operation, view }: StageInput, volume: Volume): strin
     return `the conversion of volume ${key} for its standby has failed: ${failure.message}`;
   const home = homeOf(view, volume);
   if (!isPending || home === undefined) return undefined;
-  const reason = conversionRefusal(view, groupOf(view, key), home) ?? "see `skep problems`";
+  const reason = conversionRefusal(view, groupOf(view, key), home) ?? "see `skep volume ls`";
   return `volume ${key} has no standby, because its conversion has not begun: ${reason}`;
 }
 
