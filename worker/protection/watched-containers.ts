@@ -5,7 +5,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { ContainerInspect } from "../engine/docker/container-state.js";
-import { isFreezerGroup } from "../volumes/pool/core/freezer-group.js";
+import { isFreezerGroup } from "../engine/core/freezer-group.js";
 import type { AssignedTasks } from "./core/assigned-tasks.js";
 import { RecentKills } from "./core/recent-kills.js";
 import type { KernelFiles } from "./kernel-files.js";

@@ -45,7 +45,7 @@ import type { EngineIdentity } from "../engine/engine.js";
 import type { Copier } from "./copier.js";
 import type { DiskGuard } from "./disk-guard/disk-guard.js";
 import { OrderQueue } from "./order-queue.js";
-import { pooledPlace } from "./pool/core/layout.js";
+import { pooledPlace } from "../engine/core/pooled-options.js";
 import type { HostPool } from "./pool/host-pool.js";
 import {
   type EngineContainer,

@@ -44,7 +44,7 @@ import { contentLabels, localCopies, type VolumeList } from "../engine/docker/vo
 import type { Copier, CopyRun } from "./copier.js";
 import { type HostScript, runScript } from "./host-script.js";
 import { OrderQueue } from "./order-queue.js";
-import { engineOptions } from "./pool/core/layout.js";
+import { engineOptions } from "../engine/core/pooled-options.js";
 import type { HostPool } from "./pool/host-pool.js";
 import { uncancelled, type VolumeEngine } from "./volume-engine.js";
 import type { VolumeHolds } from "./volume-holds.js";

@@ -1,5 +1,4 @@
 /** Finds the volumes that have a disk of their own. */
-import { isPooledMount } from "../../volumes/pool/core/layout.js";
 
 /** Network file systems are left out, because a call to a lost server blocks a thread for ever. */
 const LOCAL_TYPES = ["ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs"];
@@ -13,8 +12,8 @@ export function volumeMounts(mounts: string, folders: readonly string[]): string
   for (const line of mounts.split("\n")) {
     const [, escaped = "", type = "", options = ""] = line.split(" ");
     const path = escaped.replaceAll("\\040", " ");
-    // The pool reports its own room, and is mostly full by design.
-    if (isPooledMount(options)) continue;
+    // A pool of volumes with a standby reports its own room, and is mostly full by design.
+    if (options.includes(",subvol=/copies/")) continue;
     const isVolume = folders.some((folder) => path.startsWith(`${folder}/volumes/`));
     if (isVolume && LOCAL_TYPES.includes(type) && options.startsWith("rw")) found.push(path);
   }

@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { dirname } from "node:path";
 
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
-import type { PooledPlace } from "../../volumes/pool/core/layout.js";
+import type { PooledPlace } from "../core/pooled-options.js";
 
 /**
  * The label of a copy that was renamed. Its value, such as `2:data`, is the number of renames and

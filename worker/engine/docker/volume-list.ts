@@ -22,7 +22,7 @@ import {
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { pooledPlace } from "../../volumes/pool/core/layout.js";
+import { pooledPlace } from "../core/pooled-options.js";
 import { networkMounts } from "../core/network-mounts.js";
 import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {

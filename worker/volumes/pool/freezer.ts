@@ -8,15 +8,12 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
-import {
-  FailedPreconditionError,
-  UnavailableError,
-} from "../../../shared/errors/cluster-error.js";
+import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { cgroupToFreeze } from "./core/freezer-group.js";
-import { copyPath } from "./core/layout.js";
+import { cgroupToFreeze } from "../../engine/core/freezer-group.js";
+import { copyPath } from "../../engine/core/pooled-options.js";
 import type { FreezeRecord } from "./freeze-record.js";
 import type { AttachedPool } from "./pool-mount.js";
 

@@ -26,11 +26,9 @@ import {
   copyPath,
   engineOptions,
   escapeName,
-  type Marks,
-  parseMarks,
   type PooledPlace,
-  snapshotPath,
-} from "./core/layout.js";
+} from "../../engine/core/pooled-options.js";
+import { type Marks, parseMarks, snapshotPath } from "./core/layout.js";
 import { findLeftovers } from "./core/leftovers.js";
 import type { Freezer } from "./freezer.js";
 import { type AttachedPool, type PoolMount, readContent } from "./pool-mount.js";

@@ -11,8 +11,8 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { ContainerConfig } from "../../engine/docker/container-config.js";
 import type { VolumeProvider } from "../../engine/docker/volume-provider.js";
 import type { VolumeEngine } from "../volume-engine.js";
-import { freezerGroup } from "./core/freezer-group.js";
-import { pooledPlace } from "./core/layout.js";
+import { freezerGroup } from "../../engine/core/freezer-group.js";
+import { pooledPlace } from "../../engine/core/pooled-options.js";
 import type { PoolMount } from "./pool-mount.js";
 import type { NewCopy, PooledCopies } from "./pooled-copies.js";
 
@@ -93,7 +93,10 @@ export class TaskVolumes implements VolumeProvider {
 }
 
 /** @param mounts the container's volumes, in the order of the template and without placeholders */
-function withStandby({ serviceLabels, template }: TaskTemplate, mounts: readonly Mount[]): NewCopy[] {
+function withStandby(
+  { serviceLabels, template }: TaskTemplate,
+  mounts: readonly Mount[],
+): NewCopy[] {
   const written = (template.ContainerSpec?.Mounts ?? []).filter(({ Type }) => Type === "volume");
   const copies: NewCopy[] = [];
   for (const [index, { Source = "" }] of written.entries()) {
@@ -112,6 +115,8 @@ async function refusing<T>(attaching: Promise<T>): Promise<T> {
     return await attaching;
   } catch (cause) {
     if (!(cause instanceof ClusterError) || cause instanceof EngineUnavailableError) throw cause;
-    throw new TaskRefusedError(`the pool of a volume is not available: ${cause.message}`, { cause });
+    throw new TaskRefusedError(`the pool of a volume is not available: ${cause.message}`, {
+      cause,
+    });
   }
 }

@@ -6,8 +6,8 @@ import type Docker from "dockerode";
 import { afterAll, expect, test } from "vitest";
 
 import type { CopyName } from "../../../../shared/model/volumes/copy-name.js";
-import { freezerGroup } from "../../../../worker/volumes/pool/core/freezer-group.js";
-import { DEVICE_LINKS } from "../../../../worker/volumes/pool/core/layout.js";
+import { freezerGroup } from "../../../../worker/engine/core/freezer-group.js";
+import { DEVICE_LINKS } from "../../../../worker/engine/core/pooled-options.js";
 import { describeIf, describeWithEngine } from "../../../setup/requirements.js";
 import { waitFor } from "../../../setup/wait-for.js";
 import { NO_POOL, PoolHost, signal } from "./pool-hosts.js";

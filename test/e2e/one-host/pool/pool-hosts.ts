@@ -19,7 +19,7 @@ import { systemClock } from "../../../../shared/ports/system-clock.js";
 import { VolumeList } from "../../../../worker/engine/docker/volume-list.js";
 import { runScript, withHostPrograms } from "../../../../worker/volumes/host-script.js";
 import { hostVolumes } from "../../../../worker/volumes/host-volumes.js";
-import { DEVICE_LINKS } from "../../../../worker/volumes/pool/core/layout.js";
+import { DEVICE_LINKS } from "../../../../worker/engine/core/pooled-options.js";
 import type { HostPool } from "../../../../worker/volumes/pool/host-pool.js";
 import { poolUnavailableReason } from "../../../../worker/volumes/pool/pool-support.js";
 import type { VolumeCopies } from "../../../../worker/volumes/volume-copies.js";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
-import { engineOptions, escapeName, parseContent, parseMarks, pooledPlace } from "./layout.js";
+import { engineOptions, escapeName, pooledPlace } from "../../../engine/core/pooled-options.js";
+import { parseContent, parseMarks } from "./layout.js";
 
 test.each([
   ["shop_data@db.1", "shop_data@db.1"],

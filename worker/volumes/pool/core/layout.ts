@@ -1,30 +1,16 @@
 /**
- * The paths within a pool, and the options with which the engine mounts a copy.
+ * The paths within a pool.
  *
  * - `copies/ID` is the subvolume of a copy, and the link `names/ID` has the name of its volume.
  * - `unfinished/ID` marks a copy that is being created or removed. Only such a copy is ever deleted.
  * - `snapshots/KEY/ID/data` is a snapshot. A read-only subvolume cannot be moved, but its directory can.
  * - `incoming/` has the snapshots that are being received.
  */
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import type { SnapshotName } from "../../../../shared/model/standby/moment.js";
+import { escapeName, unescapeName } from "../../../engine/core/pooled-options.js";
 
-/**
- * This directory has a link to the device of each attached pool, named by its UUID. A loop device has another
- * number after each boot, and the options of a volume cannot change.
- */
-export const DEVICE_LINKS = "/run/skep_pools";
-
-const MOUNT_OPTIONS = /^subvol=copies\/([^,/]+),noatime,nodiscard$/;
 const LIST_LINE =
   /^ID (\d+) gen (\d+) cgen (\d+) top level \d+ parent_uuid (\S+) +uuid (\S+) +path (\S+)$/;
-
-type DriverOptions = Readonly<Record<string, string>>;
-
-export interface PooledPlace {
-  readonly poolUuid: string;
-  readonly copyId: string;
-}
 
 export interface Subvolume {
   readonly uuid: string;
@@ -48,49 +34,12 @@ export interface Marks {
   readonly unfinished: ReadonlySet<string>;
 }
 
-/**
- * Makes one word of the shell, and one part of a path, of any text. Keys and ids come from other hosts.
- * @throws InvalidArgumentError it is empty
- */
-export function escapeName(text: string): string {
-  if (text === "") throw new InvalidArgumentError("a name in the pool cannot be empty");
-  return encodeURIComponent(text)
-    .replaceAll("%40", "@")
-    .replace(/^[.-]|[!'()*~]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`);
-}
-
-export function copyPath(copyId: string): string {
-  return `copies/${escapeName(copyId)}`;
-}
-
 export function snapshotDirectory({ id, key }: SnapshotName): string {
   return `snapshots/${escapeName(key)}/${escapeName(id)}`;
 }
 
 export function snapshotPath(snapshot: SnapshotName): string {
   return `${snapshotDirectory(snapshot)}/data`;
-}
-
-/** With `atime`, a read would count as a change. With `discard`, the pool's file would become sparse. */
-export function engineOptions({ copyId, poolUuid }: PooledPlace): DriverOptions {
-  return {
-    type: "btrfs",
-    device: `${DEVICE_LINKS}/${poolUuid}`,
-    o: `subvol=${copyPath(copyId)},noatime,nodiscard`,
-  };
-}
-
-/** @returns undefined unless these are the options of a pooled copy */
-export function pooledPlace(options: DriverOptions | null | undefined): PooledPlace | undefined {
-  const { device = "", o = "" } = options ?? {};
-  const copyId = unescapeName(MOUNT_OPTIONS.exec(o)?.[1]);
-  if (copyId === undefined || !device.startsWith(`${DEVICE_LINKS}/`)) return undefined;
-  return { poolUuid: device.slice(DEVICE_LINKS.length + 1), copyId };
-}
-
-/** @param options of a line in `/proc/self/mounts` */
-export function isPooledMount(options: string): boolean {
-  return options.includes(",subvol=/copies/");
 }
 
 /** @param lines of `btrfs subvolume list -c -q -u` */
@@ -130,14 +79,4 @@ export function parseMarks(lines: readonly string[]): Marks {
     else if (name !== undefined) names.set(copyId, name);
   }
   return { names, unfinished };
-}
-
-/** @returns undefined for what `escapeName` has not written */
-function unescapeName(escaped = ""): string | undefined {
-  try {
-    const text = decodeURIComponent(escaped);
-    return escapeName(text) === escaped ? text : undefined;
-  } catch {
-    return undefined;
-  }
 }
