@@ -148,7 +148,10 @@ async function volumeProblems(
   ids: readonly string[],
   { Members, Moves, Switches = [], UnconfirmedMembers = [] }: DrainPlan,
 ): Promise<string[]> {
-  const safe = [...Members.map(({ Key }) => Key), ...[...Moves, ...Switches].flatMap(({ Keys }) => Keys)];
+  const safe = [
+    ...Members.map(({ Key }) => Key),
+    ...[...Moves, ...Switches].flatMap(({ Keys }) => Keys),
+  ];
   const all = await managers.request("GET /skep/v1/volumes");
   const reasons = UnconfirmedMembers.filter(({ Key }) => !safe.includes(Key)).map(
     ({ Key, Reason }) => `the other replicas may lack data of the volume ${Key}: ${Reason}`,

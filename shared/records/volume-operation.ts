@@ -252,7 +252,13 @@ const REVERT = {
 };
 
 /** Returns to kept copies, or goes on with the standby of a lost primary. */
-export const LocalRevert = Type.Object({ ...REVERT, ...LOCAL, ...STANDBY_CHOICE, ...REVOCATION, ...REPLACEMENT });
+export const LocalRevert = Type.Object({
+  ...REVERT,
+  ...LOCAL,
+  ...STANDBY_CHOICE,
+  ...REVOCATION,
+  ...REPLACEMENT,
+});
 export type LocalRevert = Static<typeof LocalRevert>;
 
 /** Returns to the backup that a restore took before it overwrote the data. */

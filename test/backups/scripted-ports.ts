@@ -22,10 +22,10 @@ import { abortable } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../shared/model/ids.js";
+import type { StandbyOrder } from "../../shared/model/standby/standby-orders.js";
 import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
-import type { StandbyOrder } from "../../shared/model/standby/standby-orders.js";
 
 export interface DiskVolume {
   readonly node: string;
@@ -100,7 +100,8 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
     await this.#call(`${describeOrder(order)} on ${node}`, signal);
     if (this.inPool !== undefined && isForPool(order)) {
       await this.inPool(node, order, context);
-      return this.onChange();
+      this.onChange();
+      return;
     }
     if (order.kind === "create") {
       const { copy, isPooled = false, labels } = order;

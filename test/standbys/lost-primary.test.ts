@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { findVolume } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { volumePlace } from "../../manager/scheduling/volumes/core/volume-node.js";
+import { abortable } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N2 } from "../backups/operation-world.js";
@@ -38,7 +39,8 @@ describe("the standby of a lost primary", () => {
 
   test("outlasts its label while the primary is only silent", async () => {
     const site = await startWithoutRecovery();
-    site.world.ports.hang("moments on n1");
+    site.world.ports.inPool = (_node, _order, { signal }) =>
+      abortable(new Promise(() => undefined), signal);
     await site.label("db", {});
     expect([site.standby(), site.drops]).toEqual(["n2", []]);
   });

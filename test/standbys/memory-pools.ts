@@ -2,9 +2,9 @@
  * Pools, rounds and fences in memory, as `shared/model/standby/` specifies them, for tests of the leader's operations.
  * The standby's grantor of leases is the real one.
  */
-import { FailedPreconditionError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { ReplicationReport } from "../../shared/docker-api/pool.js";
+import { FailedPreconditionError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { holderOnStandby } from "../../shared/model/standby/lease-holder.js";
 import type { MomentVolume, NodeMoments, SnapshotName } from "../../shared/model/standby/moment.js";

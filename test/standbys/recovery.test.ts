@@ -5,9 +5,9 @@ import { recoveryOf } from "../../manager/features/volumes/operations/core/repla
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
 import { type Stack, StandbyWorld } from "./standby-world.js";
-import { asUnreported } from "../../shared/model/node.js";
 
 const N3 = "n3" as NodeId;
 const ON_N1 = ["db on n1", "web on n1"];

@@ -153,8 +153,10 @@ export class StandbyWorld {
           ports.disks.push({ ...original, ...to });
         }
         return;
-      case "drop-snapshots":
-        return this.pools.dropSnapshots(node, order.key);
+      case "drop-snapshots": {
+        this.pools.dropSnapshots(node, order.key);
+        return;
+      }
     }
   }
 

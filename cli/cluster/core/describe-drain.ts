@@ -17,7 +17,9 @@ const OUTCOMES: Readonly<Record<DrainedTask["Outcome"], string>> = {
 /** The lines are indented, because they follow a line that names the nodes. */
 export function describeDrain(plan: DrainPlan): string[] {
   return [
-    ...[...plan.Moves, ...(plan.Switches ?? [])].map(({ Keys, To }) => `the volume ${Keys.join(" with ")} moves to ${To}`),
+    ...[...plan.Moves, ...(plan.Switches ?? [])].map(
+      ({ Keys, To }) => `the volume ${Keys.join(" with ")} moves to ${To}`,
+    ),
     ...plan.Services.flatMap(({ Tasks }) => Tasks).map(
       ({ Name, Outcome, Reason }) => `${Name} ${OUTCOMES[Outcome]}${Reason ? `: ${Reason}` : ""}`,
     ),

@@ -13,7 +13,9 @@ const FLAGS = {
   ...DETACH_FLAG,
   ...NODE_FLAG,
   ...IGNORE_MINIMUM_FLAG,
-  stop: toggle("Stop the tasks that use the volume for the last pass of the copy (not needed with a standby)"),
+  stop: toggle(
+    "Stop the tasks that use the volume for the last pass of the copy (not needed with a standby)",
+  ),
   to: text("Node that gets the volume (default: its standby)", { completion: namesOf("node") }),
 } satisfies FlagSet;
 
@@ -32,7 +34,8 @@ export const moveCommand = defineCommand({
         query: { to, node, stop, ignoreMinAvailable: flags["ignore-min-available"] },
       }),
     );
-    if (begun.ID === "") printLine(context.stdout, `volume ${name} is on ${to ?? "that node"} already`);
+    if (begun.ID === "")
+      printLine(context.stdout, `volume ${name} is on ${to ?? "that node"} already`);
     else await report(context, name, begun, { detach });
   },
 });

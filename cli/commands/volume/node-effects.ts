@@ -1,10 +1,10 @@
 /** What happens to the services with data on a node that is drained or removed. */
 import { describeHostData, type HostData } from "../../../shared/docker-api/host-data.js";
+import type { PlannedMove } from "../../../shared/docker-api/maintenance.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
-import type { PlannedMove } from "../../../shared/docker-api/maintenance.js";
 
 /**
  * Returns a sentence for each volume, and for each service with directories or anonymous volumes there. An

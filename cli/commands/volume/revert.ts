@@ -1,5 +1,8 @@
 /** `skep volume revert VOLUME`: makes a kept copy the current one, and keeps the one that it replaces. */
+import { formatDuration } from "../../../shared/core/format-duration.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { RevertPlan } from "../../../shared/docker-api/volume.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { printable } from "../../../shared/printable-text.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
@@ -7,13 +10,10 @@ import type { CommandContext } from "../../context.js";
 import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagValues } from "../../flags/flag.js";
+import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
 import { DETACH_FLAG, printWarnings, report } from "../backup/follow.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
-import { toggle } from "../../flags/numbers.js";
-import { formatDuration } from "../../../shared/core/format-duration.js";
-import { SECOND_MS } from "../../../shared/core/time.js";
-import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 
 const CHOICE = {
   ...COPY_FLAG,
@@ -37,7 +37,11 @@ export const revertCommand = defineCommand({
       throw new FailedPreconditionError("the manager's release has no standbys: upgrade it first");
     printWarnings(context, plan?.Warnings ?? []);
     if (isConfirmed)
-      await confirm(context, `${printable(describeRevert(name, plan))} Continue?`, "nothing was reverted");
+      await confirm(
+        context,
+        `${printable(describeRevert(name, plan))} Continue?`,
+        "nothing was reverted",
+      );
     // The request names the copy that the user has agreed to, although another may be the last by now.
     const query = {
       copy: plan?.Copy?.ID ?? plan?.Backup?.ID ?? flags.copy,

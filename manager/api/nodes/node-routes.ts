@@ -42,7 +42,9 @@ export const nodeRoutes: readonly Route[] = [
     handle: async (request, context) => {
       const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
       return await readCommitted(context, (view, manager) =>
-        selectNodes(view, filters).map((node) => showNodeOf(view, manager, node, context.clock.wallMs())),
+        selectNodes(view, filters).map((node) =>
+          showNodeOf(view, manager, node, context.clock.wallMs()),
+        ),
       );
     },
   }),

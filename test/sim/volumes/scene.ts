@@ -18,9 +18,9 @@ import { checkRetention } from "./checks/retention-check.js";
 import { StopCheck } from "./checks/stop-check.js";
 import { checkVerifications } from "./checks/verification-check.js";
 import { checkWrites } from "./checks/writes-check.js";
+import { startPools } from "./sim-pools.js";
 import { type WorkloadName, workloadNameOf, workloadOf, WORKLOADS } from "./workloads.js";
 import type { World } from "./world.js";
-import { startPools } from "./sim-pools.js";
 
 export interface Scene {
   readonly world: World;

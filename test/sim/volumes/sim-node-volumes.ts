@@ -1,6 +1,8 @@
 /** Carries out orders on simulated disks, as `shared/model/volumes/volume-orders.ts` specifies them. */
 import type { NodeVolumes } from "../../../manager/features/volumes/operations/transport/node-volumes.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import type { NodeMoments } from "../../../shared/model/standby/moment.js";
+import type { StandbyOrder } from "../../../shared/model/standby/standby-orders.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type {
   CopyName,
@@ -11,10 +13,8 @@ import type {
 } from "../../../shared/model/volumes/volume-orders.js";
 import type { Copy } from "./facts.js";
 import type { Call, NodeCalls } from "./node-calls.js";
-import type { VolumeHost } from "./volume-host.js";
 import { poolsOf } from "./sim-pools.js";
-import type { NodeMoments } from "../../../shared/model/standby/moment.js";
-import type { StandbyOrder } from "../../../shared/model/standby/standby-orders.js";
+import type { VolumeHost } from "./volume-host.js";
 
 /** The node's description shows the result of an order after its answer has arrived. */
 const REPORT_MS = 150;

@@ -13,13 +13,13 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import type { TaskRun } from "../../../worker/engine/engine.js";
+import { AssignedPool } from "../../../worker/volumes/assigned-pool.js";
 import { VolumeHolds } from "../../../worker/volumes/volume-holds.js";
+import type { MemoryPools } from "../../standbys/memory-pools.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { DEFAULT_BEHAVIOUR } from "../container-behaviour.js";
 import type { EngineOperation } from "../simulated-engine.js";
 import type { Container, Content, Copy, Happenings } from "./facts.js";
-import { AssignedPool } from "../../../worker/volumes/assigned-pool.js";
-import type { MemoryPools } from "../../standbys/memory-pools.js";
 
 const STOP_MS_MAX = 1_500;
 const JOB_MS = 3_000;

@@ -1,7 +1,7 @@
 /** The applications of the simulation: services of every mode, with their volumes and policies. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { withStayingDirectories } from "../../../shared/model/volumes/host-directories.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { withStayingDirectories } from "../../../shared/model/volumes/host-directories.js";
 
 export interface Workload {
   /** Its first service has the policies of the volumes that it mounts. */

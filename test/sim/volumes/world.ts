@@ -5,8 +5,8 @@
 import { EventEmitter } from "node:events";
 
 import { drainKeeper } from "../../../manager/features/drain/drains.js";
-import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import { grantorOfTerm } from "../../../manager/features/volumes/leases/leader-grantor.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { backupLogOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
@@ -19,6 +19,7 @@ import type { StoreView } from "../../../manager/store/core/view.js";
 import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
+import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 import { checkAllWrites } from "../../setup/check-writes.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";
@@ -29,7 +30,6 @@ import { simulatedNodeVolumes } from "./sim-node-volumes.js";
 import { simulatedRooms } from "./sim-rooms.js";
 import { FIRST_NODE_KEY, type SimRepository, SimStorage } from "./sim-storage.js";
 import { VolumeHost } from "./volume-host.js";
-import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 
 export type WorldOptions = Pick<SimClusterOptions, "consensus" | "managers" | "seed" | "workers">;
 

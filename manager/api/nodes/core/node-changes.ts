@@ -19,10 +19,10 @@ import {
 } from "../../../../shared/model/node.js";
 import { labelsProblem } from "../../../../shared/settings/core/check-labels.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
+import { describeSwitches } from "../../../scheduling/volumes/core/volume-switches.js";
 import type { Change } from "../../../store/core/change.js";
 import { hasOtherHolder } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { describeSwitches } from "../../../scheduling/volumes/core/volume-switches.js";
 
 /**
  * @throws MalformedRequestError for an unknown or missing role or availability; Docker has no
@@ -95,7 +95,10 @@ function withDrain(
 /** Lists the reasons why the drain of a node cannot stop all of its tasks now. */
 export function drainWaits(view: StoreView, node: Node, atMs: number): string[] {
   if (!isDrained(node)) return [];
-  return [...minimumViolations(view, view.tasksOfNode(node.id)), ...describeSwitches(view, node, atMs)];
+  return [
+    ...minimumViolations(view, view.tasksOfNode(node.id)),
+    ...describeSwitches(view, node, atMs),
+  ];
 }
 
 /** @throws FailedPreconditionError a service needs the node's tasks for its minimum */

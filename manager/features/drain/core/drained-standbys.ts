@@ -41,7 +41,12 @@ export function drainedStandbys(view: StoreView, nodes: readonly Node[]): Draine
       for (const { id } of tasks) result.refusals.set(id, switchover.refusal);
       continue;
     }
-    result.switches.push({ Keys: keys, FromID: home.id, ToID: target.id, To: nodeHostname(target) });
+    result.switches.push({
+      Keys: keys,
+      FromID: home.id,
+      ToID: target.id,
+      To: nodeHostname(target),
+    });
     for (const { id } of tasks) result.switched.add(id);
   }
   return result;

@@ -28,8 +28,8 @@ import { hasOptions, slotsOf } from "../../volumes/operations/core/copies.js";
 import { chooseTarget } from "../../volumes/operations/core/nodes/choose-node.js";
 import { describeOptions } from "../../volumes/operations/core/steps/sources.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
-import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 import { drainedStandbys } from "./drained-standbys.js";
+import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 
 export interface DrainedVolumes {
   readonly moves: PlannedMove[];

@@ -5,10 +5,18 @@
 import { nodeHostname } from "../../../../shared/model/node.js";
 import type { AwaitedMove, HandoverState } from "../../../../shared/records/node-operations.js";
 import type { OperationFacts } from "../../../../shared/records/operation.js";
+import { runningOperations } from "../../../leader/operations/core/read-operations.js";
 import { showAndWait } from "../../../leader/operations/core/record-step.js";
 import { fail } from "../../../leader/operations/core/step.js";
+import {
+  backupLogOf,
+  blockingOperationOf,
+} from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { allSets } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
+import { liveStandbyOf } from "../../volumes/operations/core/standbys/standby-moment.js";
+import { switchoverMove, switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
 import {
   beginMove,
@@ -18,11 +26,6 @@ import {
   moveRow,
   runningMove,
 } from "./moves.js";
-import { allSets } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
-import { backupLogOf, blockingOperationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { runningOperations } from "../../../leader/operations/core/read-operations.js";
-import { liveStandbyOf } from "../../volumes/operations/core/standbys/standby-moment.js";
-import { switchoverMove, switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
 
 /** @throws FailedPreconditionError the handover has failed */
 export function nextHandoverStep(
@@ -34,8 +37,7 @@ export function nextHandoverStep(
   const { awaitedMove, operation } = facts;
   if (awaitedMove !== undefined) {
     const move = runningMove(view, awaitedMove);
-    if (move === undefined)
-      return endMove(view, handover, awaitedMove);
+    if (move === undefined) return endMove(view, handover, awaitedMove);
     const row = moveRow(operation.Subject, awaitedMove, move);
     return showAndWait(facts, [row], { kind: "wait", name: "move" });
   }

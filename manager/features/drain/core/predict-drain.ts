@@ -23,9 +23,9 @@ import { mountedCopies } from "../../../scheduling/volumes/core/model/anonymous-
 import { copyState } from "../../../store/core/copy-state.js";
 import { Head } from "../../../store/core/head.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { drainedStandbys, lateStandbys } from "./drained-standbys.js";
 import { drainedVolumes } from "./drained-volumes.js";
 import { dryRunDrain, readySlots } from "./dry-run-drain.js";
-import { drainedStandbys, lateStandbys } from "./drained-standbys.js";
 
 /**
  * Yields wherever the caller may pause. `view` may change after the first step.
@@ -43,11 +43,7 @@ export function* predictDrain(
     .filter((node) => !isDown(node))
     .flatMap((node) => before.tasksOfNode(node.id))
     .filter((task) => isPlaced(task) && isActive(task));
-  // Skep's own jobs end by themselves, or are tried again.
-  const services = [...new Set(leaving.map(({ serviceId }) => before.service(serviceId)))]
-    .filter((service) => service !== undefined)
-    .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
-    .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
+  const services = servicesOf(before, leaving);
   const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
   const standbys = drainedStandbys(before, nodes);
   const simulation = new SimulatedState(new Head(before), time, features);
@@ -80,7 +76,8 @@ export function* predictDrain(
     const After = new Set([...readySlots(after, id), ...following]).size;
     const switching = own.filter(isSwitched).map(slotKey);
     const isInterrupted =
-      interrupted.has(id) || (working.size > 0 && [...working].every((slot) => switching.includes(slot)));
+      interrupted.has(id) ||
+      (working.size > 0 && [...working].every((slot) => switching.includes(slot)));
     const primaryId = primaryOf(before, id)?.id;
     return {
       ID: id,
@@ -92,7 +89,8 @@ export function* predictDrain(
     };
   });
   const blocked = leaving.filter(
-    (task) => lasting.includes(task.serviceId) && isActive(after.task(task.id)) && !isSwitched(task),
+    (task) =>
+      lasting.includes(task.serviceId) && isActive(after.task(task.id)) && !isSwitched(task),
   );
   const obstacles = blocked.map((task) => obstacleOf(after, task, standbys.refusals.get(task.id)));
   return {
@@ -104,6 +102,14 @@ export function* predictDrain(
     UnconfirmedMembers: unconfirmed,
     Obstacles: [...refusals, ...obstacles],
   };
+}
+
+/** Skep's own jobs are left out, because they end by themselves, or are tried again. */
+function servicesOf(view: StoreView, tasks: readonly Task[]): Service[] {
+  return [...new Set(tasks.map(({ serviceId }) => view.service(serviceId)))]
+    .filter((service) => service !== undefined)
+    .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
+    .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
 }
 
 function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTask, "Name"> {

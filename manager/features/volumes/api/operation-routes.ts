@@ -30,7 +30,12 @@ import { CANCEL_LIMIT_MS } from "../operations/core/distributed/restore.js";
 import type { OperationRequest } from "../operations/core/operation-request.js";
 import { planAssignment } from "../operations/core/user-requests/assign-copy.js";
 import type { CopyChoice } from "../operations/core/user-requests/choose-copy.js";
-import { copyToRevertTo, type RevertChoice, standbyToMoveTo, volumeToMove } from "../operations/core/user-requests/choose-volume.js";
+import {
+  copyToRevertTo,
+  type RevertChoice,
+  standbyToMoveTo,
+  volumeToMove,
+} from "../operations/core/user-requests/choose-volume.js";
 import { planRevert } from "../operations/core/user-requests/plan-revert.js";
 import { beginOperation, cancelOperation } from "../operations/requests.js";
 import { write } from "../operations/write-step.js";
@@ -73,7 +78,11 @@ export const volumeOperationRoutes: readonly Route[] = [
       const operation = "revert";
       const volume = pathId(request);
       return await writeOnce(request, context, { operation, volume }, (tx) =>
-        begin(tx, { operation, ...copyToRevertTo(tx.view, revertChoiceOf(request)) }, context.random),
+        begin(
+          tx,
+          { operation, ...copyToRevertTo(tx.view, revertChoiceOf(request)) },
+          context.random,
+        ),
       );
     },
   }),

@@ -1,4 +1,5 @@
 /** Carries out the planner's effects on the ports, and shows users how far they are. */
+import { within } from "../../../../shared/async/time-limit.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import type { NodeMoments, ReceivedMoment } from "../../../../shared/model/standby/moment.js";
@@ -15,7 +16,6 @@ import type { BackupStorage } from "../backups/backup-storage.js";
 import type { Answer, Effect } from "./core/step.js";
 import { type NodeVolumes, readMoments } from "./transport/node-volumes.js";
 import { showSettings } from "./write-step.js";
-import { within } from "../../../../shared/async/time-limit.js";
 
 /** Each report is an entry of the replicated log. */
 const PROGRESS_PERIOD_MS = SECOND_MS;
@@ -54,9 +54,14 @@ export async function carryOut(
     case "order":
       return giveOrder(options, effect, signal, operationId);
     case "moments":
-      return await within({ clock, signal }, MOMENTS_LIMIT_MS, "reading the moments", async (limited) => ({
-        received: await readMoments(nodes, effect.nodeId, limited.signal),
-      }));
+      return await within(
+        { clock, signal },
+        MOMENTS_LIMIT_MS,
+        "reading the moments",
+        async (limited) => ({
+          received: await readMoments(nodes, effect.nodeId, limited.signal),
+        }),
+      );
     case "room":
       return { room: (await rooms.read(effect, signal))?.Volumes };
     case "size":

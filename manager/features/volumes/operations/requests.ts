@@ -11,7 +11,13 @@ import {
   operationOf,
   repositoryFacts,
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { isAutomatic, isBeingCancelled, isFromStandby, isOverwriting, type Overwriting } from "../../../scheduling/volumes/core/model/operation-kinds.js";
+import {
+  isAutomatic,
+  isBeingCancelled,
+  isFromStandby,
+  isOverwriting,
+  type Overwriting,
+} from "../../../scheduling/volumes/core/model/operation-kinds.js";
 import { hasBackups } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { allHelpers } from "../backups/operation-helpers.js";
@@ -105,8 +111,8 @@ export function releaseFile(tx: Transaction, fileId: string): void {
 /** The repository itself stays as it is. @throws FailedPreconditionError */
 export function disconnectRepository(tx: Transaction): void {
   if (repositoryFacts(tx.view).settings === undefined) fail(NO_REPOSITORY);
-  for (const operation of allOperations(tx.view).filter((running) =>
-    isBackupOperation(running.operation) && !isFromStandby(running),
+  for (const operation of allOperations(tx.view).filter(
+    (running) => isBackupOperation(running.operation) && !isFromStandby(running),
   ))
     endCancelled(tx, operation);
   removeRepository(tx, "repository");

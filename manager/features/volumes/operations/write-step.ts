@@ -1,6 +1,7 @@
 /** Stores what the planner has decided. */
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { lostTaskChanges } from "../../../orchestration/orchestrator/core/evictions.js";
 import {
   allOperations,
   repositoryFacts,
@@ -15,7 +16,6 @@ import { putRepository, putVolume } from "../records/write-volumes.js";
 import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
 import type { Writes } from "./core/step.js";
-import { lostTaskChanges } from "../../../orchestration/orchestrator/core/evictions.js";
 
 export function write(
   tx: Transaction,

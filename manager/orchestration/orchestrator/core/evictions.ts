@@ -5,15 +5,15 @@
 import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
+import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
+import { actionChanges } from "./action-changes.js";
 import { admitStops } from "./admit-stops.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { moveAway } from "./repair-slot.js";
 import { type PlanTime, ServiceContext } from "./service-context.js";
 import { slotKey, slotOf, tasksOfSlot } from "./slot.js";
-import type { Change } from "../../../store/core/change.js";
-import { actionChanges } from "./action-changes.js";
 
 export interface Eviction {
   readonly serviceId: ServiceId;

@@ -32,6 +32,7 @@ import {
   usesWrongCopy,
 } from "../../../scheduling/volumes/core/volume-node.js";
 import { holdsOfTasks } from "../../../scheduling/volumes/core/volume-stops.js";
+import { awaitsSwitch } from "../../../scheduling/volumes/core/volume-switches.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
@@ -45,7 +46,6 @@ import {
   type RestartDecision,
 } from "./restart.js";
 import { type Slot, slotKey } from "./slot.js";
-import { awaitsSwitch } from "../../../scheduling/volumes/core/volume-switches.js";
 
 /** Time of the plan on both clocks. */
 export interface PlanTime {

@@ -1,11 +1,11 @@
 /** An operation completes only if what it was asked for has happened. */
 import type { OperationRequest } from "../../../../manager/features/volumes/operations/core/operation-request.js";
+import { isFromStandby } from "../../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { type Backup, type Content, type Copy, missingFrom } from "../facts.js";
 import type { World } from "../world.js";
 import type { CurrentCopies } from "./current-copies.js";
-import { isFromStandby } from "../../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 
 interface Attempt {
   readonly request: OperationRequest | undefined;

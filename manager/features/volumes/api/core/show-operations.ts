@@ -1,4 +1,5 @@
 /** Operations on volumes, and their backups, as the API shows them. */
+import { SECOND_MS } from "../../../../../shared/core/time.js";
 import type {
   EndedOperationStatus,
   OperationStatus,
@@ -9,6 +10,7 @@ import type { RevertPlan } from "../../../../../shared/docker-api/volume.js";
 import { NotFoundError } from "../../../../../shared/errors/cluster-error.js";
 import { isKeptBackup } from "../../../../../shared/model/backup.js";
 import { formatTime } from "../../../../../shared/model/format-time.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
 import type { Snapshot } from "../../../../../shared/records/backups.js";
 import type {
   EndedOperation,
@@ -18,8 +20,6 @@ import { allOperations } from "../../../../scheduling/volumes/core/lookup/read-v
 import type { StoreView } from "../../../../store/core/view.js";
 import type { RevertPreview } from "../../operations/core/user-requests/plan-revert.js";
 import { endedOperations } from "../../records/core/ended-operations.js";
-import { SECOND_MS } from "../../../../../shared/core/time.js";
-import { nodeHostname } from "../../../../../shared/model/node.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;

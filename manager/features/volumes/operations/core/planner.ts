@@ -47,9 +47,9 @@ import { planReplacement } from "./replace/replace.js";
 import { planConversion } from "./standbys/convert.js";
 import { planSnapshots } from "./standbys/drop-snapshots.js";
 import { planStandby } from "./standbys/plan-standby.js";
+import { planSwitchover } from "./standbys/switchover.js";
 import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
-import { planSwitchover } from "./standbys/switchover.js";
 
 const PLANS = {
   operation: planOperation,

@@ -29,7 +29,10 @@ import {
   repositoryFacts,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.js";
-import { hasMoment, isFromStandby } from "../../../../scheduling/volumes/core/model/operation-kinds.js";
+import {
+  hasMoment,
+  isFromStandby,
+} from "../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -41,9 +44,15 @@ import { canRestore, checkNotOutdated, homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { chooseNode, firstKey, leavesDataAlone } from "./nodes/choose-node.js";
 import type { OperationRequest, RequestFor } from "./operation-request.js";
-import type { VolumePlanningInput } from "./step.js";
-import { checkMayStop, lostVolumes, revertSources, unfinishedWarnings, withRestOfGroup } from "./steps/sources.js";
 import { standbyToStart } from "./standbys/start-standby.js";
+import type { VolumePlanningInput } from "./step.js";
+import {
+  checkMayStop,
+  lostVolumes,
+  revertSources,
+  unfinishedWarnings,
+  withRestOfGroup,
+} from "./steps/sources.js";
 
 /** These operations can serve several requests. */
 export type Joinable = DistributedBackup | Listing | LocalBackup;

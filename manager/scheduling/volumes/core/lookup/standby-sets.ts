@@ -4,6 +4,7 @@ import type { ReplicationReport } from "../../../../../shared/docker-api/pool.js
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import type { Standby, Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 import type { StoreEvent } from "../../../../store/core/change.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
@@ -14,7 +15,6 @@ import { currentCopy } from "../model/volume-state.js";
 import { findVolume, nodeOfCopy, operationOf, volumesNamed } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 import { usersOf } from "./volume-users.js";
-import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 
 /** A volume that should have a standby. */
 export type StandbyVolume = Volume & { readonly standby: Standby };

@@ -17,10 +17,17 @@ import { listRepository } from "../backup-log/listing.js";
 import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js";
 import { copyOfPart, requireHome, volumeOf } from "../copies.js";
 import { readsSnapshot, stopLimitOf } from "../nodes/choose-node.js";
-import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
-import { checkParts, copyParts, isCopiedByRsync, planParts, type RunWithParts, type Source } from "../steps/parts.js";
-import { released, whileStopped } from "../steps/stop.js";
 import { takeSnapshot } from "../standbys/clones.js";
+import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
+import {
+  checkParts,
+  copyParts,
+  isCopiedByRsync,
+  planParts,
+  type RunWithParts,
+  type Source,
+} from "../steps/parts.js";
+import { released, whileStopped } from "../steps/stop.js";
 
 export function planBackup(run: Run<LocalBackup>): Step {
   const { operation, view } = run;
@@ -30,7 +37,9 @@ export function planBackup(run: Run<LocalBackup>): Step {
   const stopped = volumes.filter((key) => stopLimitOf(view, key) !== undefined);
   const choose = (): Source[] => [
     ...stopped.map((key) => ({ key })),
-    ...volumes.filter((key) => readsSnapshot(view, key)).map((key): Source => ({ key, via: "snapshot" })),
+    ...volumes
+      .filter((key) => readsSnapshot(view, key))
+      .map((key): Source => ({ key, via: "snapshot" })),
   ];
   if (parts === undefined) return untilRepositoryAnswers(run, stopped) ?? planParts(run, choose);
   const planned = { ...run, parts };

@@ -23,6 +23,7 @@ import {
   policyOf,
   volumesNamed,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { usersOf } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import {
   isNumbered,
@@ -40,7 +41,6 @@ import {
   isBoundFor,
   roomRefusal,
 } from "./service-fit.js";
-import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 
 /** How many nodes a refusal describes. */
 const REASONS_SHOWN = 3;

@@ -35,7 +35,6 @@ import { groupOf } from "../../../records/core/volume-group.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 import { chooseTarget, refuse } from "../nodes/choose-node.js";
-import { describeIncomplete, describeMoment } from "../standbys/start-standby.js";
 import {
   groupsOfSet,
   isInMoment,
@@ -44,6 +43,7 @@ import {
   reportedMoment,
   type StandbyMoment,
 } from "../standbys/standby-moment.js";
+import { describeIncomplete, describeMoment } from "../standbys/start-standby.js";
 import { describeOptions } from "../steps/sources.js";
 
 export type RecoveryOutlook = FromBackups | FromStandby | NoRecovery;

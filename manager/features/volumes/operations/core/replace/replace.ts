@@ -4,10 +4,14 @@
  */
 import { inLargestUnit } from "../../../../../../shared/core/bytes.js";
 import { MINUTE_MS, NS_PER_MS } from "../../../../../../shared/core/time.js";
+import type { TaskId } from "../../../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../../../shared/model/node.js";
+import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
+import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { awaitedNodes } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
+import { tasksOfVolume } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import { keptName } from "../../../../../scheduling/volumes/core/model/copy-names.js";
 import {
   isFromStandby,
@@ -22,7 +26,16 @@ import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/moments.js";
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "../copies.js";
 import { chooseNode, firstKey } from "../nodes/choose-node.js";
+import {
+  cloneLastRound,
+  cloneStandby,
+  sendEarlyRounds,
+  takenOverAtMs,
+} from "../standbys/clones.js";
 import { conversionSources } from "../standbys/convert.js";
+import { untilLeasesEnd, untilTakenOver } from "../standbys/fence.js";
+import { hasLostPrimary } from "../standbys/standby-moment.js";
+import { describeMoment } from "../standbys/start-standby.js";
 import { change, type Run, type Step, type Writes } from "../step.js";
 import {
   checkParts,
@@ -37,23 +50,10 @@ import {
 } from "../steps/parts.js";
 import { checkMayStop, revertSources, withRestOfGroup } from "../steps/sources.js";
 import { hold, holdIdOf, released, whileStopped } from "../steps/stop.js";
-import { withUnstarted, workingSlots } from "./failback.js";
 import { untilDeployed } from "./await-deployment.js";
+import { withUnstarted, workingSlots } from "./failback.js";
 import { checkStillLost, HAS_RETURNED } from "./recovery.js";
-import { tasksOfVolume } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
-import { shouldRun } from "../../../../../../shared/model/task-state.js";
-import type { TaskId } from "../../../../../../shared/model/ids.js";
-import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import { describeOlderBackup } from "./recovery-outlook.js";
-import { hasLostPrimary } from "../standbys/standby-moment.js";
-import { describeMoment } from "../standbys/start-standby.js";
-import {
-  cloneLastRound,
-  cloneStandby,
-  sendEarlyRounds,
-  takenOverAtMs,
-} from "../standbys/clones.js";
-import { untilLeasesEnd, untilTakenOver } from "../standbys/fence.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;

@@ -8,6 +8,7 @@ import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume
 import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import { fail, firstStep, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { nodeOfCopy } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { scratchName } from "../../../../../scheduling/volumes/core/model/copy-names.js";
 import type { Copying } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { reportOf } from "../../../../../scheduling/volumes/core/model/reports.js";
@@ -15,6 +16,7 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import type { Download } from "../../../backups/core/transfers.js";
 import { listedSnapshots } from "../backup-log/listing.js";
 import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
+import { poolRefusal } from "../standbys/choose-standby.js";
 import {
   attempt,
   change,
@@ -25,8 +27,6 @@ import {
   type VolumePlanningInput,
 } from "../step.js";
 import { untilRoomForCopies } from "./room.js";
-import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
-import { poolRefusal } from "../standbys/choose-standby.js";
 
 /** An operation waits this long for the removal of earlier scratch copies, whose room it may need. */
 const LEFTOVERS_MS = 20 * SECOND_MS;

@@ -10,6 +10,7 @@ import { fail } from "../../../../../leader/operations/core/step.js";
 import { taskName } from "../../../../../orchestration/explain/core/task-name.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { nodeOfCopy } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { canSendRounds } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { tasksOfVolume } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import { scratchName } from "../../../../../scheduling/volumes/core/model/copy-names.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
@@ -24,9 +25,8 @@ import {
   volumeOf,
 } from "../copies.js";
 import { firstKey, type Intent, orderRefusal, refuse } from "../nodes/choose-node.js";
-import type { Source } from "./parts.js";
-import { canSendRounds } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { standbyToStart } from "../standbys/start-standby.js";
+import type { Source } from "./parts.js";
 
 /**
  * Adds the rest of the group to the volumes that get a backup or a kept copy. These others stay if they

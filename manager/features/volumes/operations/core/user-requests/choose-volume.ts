@@ -1,7 +1,12 @@
 /** Finds the volume that a move or a revert means, where replicas have volumes of one name. */
 import type { ClusterVolume } from "../../../../../../shared/docker-api/volume.js";
-import { FailedPreconditionError, InvalidArgumentError, UnavailableError } from "../../../../../../shared/errors/cluster-error.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+  UnavailableError,
+} from "../../../../../../shared/errors/cluster-error.js";
 import { isKeptBackup } from "../../../../../../shared/model/backup.js";
+import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { findNode } from "../../../../../api/lookup/core/find-object.js";
@@ -10,13 +15,17 @@ import {
   revertCommand,
 } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
-import { backupKeyOf, findDistributed, findVolume, operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  backupKeyOf,
+  findDistributed,
+  findVolume,
+  operationOf,
+} from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { RequestFor } from "../operation-request.js";
-import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
-import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { leaseOf } from "../standbys/standby-moment.js";
+import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
 export interface RevertChoice extends CopyChoice {
   /** The user means the standby of the current copy, and not a kept copy. */
@@ -28,13 +37,19 @@ export interface RevertChoice extends CopyChoice {
  * @returns its key
  * @throws NotFoundError, FailedPreconditionError
  */
-export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node | undefined): string {
+export function volumeToMove(
+  view: StoreView,
+  choice: CopyChoice,
+  target: Node | undefined,
+): string {
   const { node, volume } = choice;
   const named = matchingCopies(view, choice);
   const from = node === undefined ? undefined : nodeHostname(findNode(view, node));
-  const arrived = target && matchingCopies(view, { volume, node: target.id }).find(
-    ({ Origin, Role }) => Role === "current" && Origin?.Kind === "move" && Origin.From === from,
-  );
+  const arrived =
+    target &&
+    matchingCopies(view, { volume, node: target.id }).find(
+      ({ Origin, Role }) => Role === "current" && Origin?.Kind === "move" && Origin.From === from,
+    );
   if (arrived && named.every(({ Key }) => Key === arrived.Key)) return keyOf(arrived);
   const copy = onlyCopy(preferCurrent(named), choice);
   const key = keyOf(copy);
@@ -50,7 +65,9 @@ export function standbyToMoveTo(view: StoreView, key: string): NodeId {
   if (running?.operation === "move" && running.by === "user") return running.nodeId;
   const standbyId = leaseOf(volumeOf(view, key))?.standbyId;
   if (standbyId !== undefined) return standbyId;
-  throw new InvalidArgumentError(`volume ${key} has no standby: name the node that gets it with --to`);
+  throw new InvalidArgumentError(
+    `volume ${key} has no standby: name the node that gets it with --to`,
+  );
 }
 
 /** @throws NotFoundError, FailedPreconditionError */

@@ -4,11 +4,11 @@ import type { VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { findDistributed } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { keptBackup } from "../distributed/request.js";
-import { previewOperation } from "../request.js";
-import { copyToRevertTo, type RevertChoice } from "./choose-volume.js";
-import { revertSources } from "../steps/sources.js";
-import { standbyToStart, type ChosenStandby } from "../standbys/start-standby.js";
 import { firstKey } from "../nodes/choose-node.js";
+import { previewOperation } from "../request.js";
+import { type ChosenStandby, standbyToStart } from "../standbys/start-standby.js";
+import { revertSources } from "../steps/sources.js";
+import { copyToRevertTo, type RevertChoice } from "./choose-volume.js";
 
 export interface RevertPreview {
   /** The keys of the volumes that the revert would change. */
@@ -30,6 +30,10 @@ export function planRevert(view: StoreView, choice: RevertChoice): RevertPreview
   const data = findDistributed(view, request.volumes[0] ?? "");
   if (data !== undefined)
     return { volumes, warnings, backup: keptBackup(data.volume, request.copy) };
-  const { sources } = revertSources(view, { ...request, by: "user", volumes: [...request.volumes] });
+  const { sources } = revertSources(view, {
+    ...request,
+    by: "user",
+    volumes: [...request.volumes],
+  });
   return { volumes, warnings, copy: sources[0]?.kept };
 }
