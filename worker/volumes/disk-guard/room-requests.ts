@@ -7,15 +7,20 @@ import {
   UnknownRouteError,
 } from "../../../shared/errors/cluster-error.js";
 import { isVolumeName } from "../../../shared/model/backup.js";
-import { ROOM_PATHS } from "../../../shared/model/disk-room.js";
-import type { HostPool } from "../pool/host-pool.js";
+import { type DiskRoom, ROOM_PATHS } from "../../../shared/model/disk-room.js";
 import type { DiskGuard } from "./disk-guard.js";
 import type { GuardedTasks } from "./guarded-tasks.js";
+
+interface PoolRoom {
+  /** @returns undefined unless the volume is in the pool */
+  roomOf(volume: string, signal: AbortSignal): Promise<DiskRoom | undefined>;
+  untilShort(signal: AbortSignal): Promise<string | undefined>;
+}
 
 export interface RoomRequestsOptions {
   readonly guard: DiskGuard;
   /** It answers for the volumes that are in it. */
-  readonly pool?: Pick<HostPool, "roomOf" | "untilShort"> | undefined;
+  readonly pool?: PoolRoom | undefined;
   readonly tasks: Pick<GuardedTasks, "lastStop">;
   /** The space that a volume takes on its disk. */
   readonly sizeOf: (volume: string, signal: AbortSignal) => Promise<number>;

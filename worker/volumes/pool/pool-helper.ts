@@ -160,7 +160,7 @@ function configOf({ device, directory, name, script }: PoolHelperSpec): Containe
   const config = withHostPrograms(["/bin/sh", "-c", script, "pool.sh", directory, device ?? ""], {
     // The kernel adds new loop devices only to the host's /dev.
     Mounts: [bind(directory), bind("/dev"), bind(CGROUPS, "/cgroup")],
-    Tmpfs: { "/work": "" },
+    Tmpfs: { "/helper": "" },
     CapAdd: ["SYS_ADMIN"],
     DeviceCgroupRules: device === undefined ? DEVICE_RULES : DEVICE_RULES.slice(-1),
     Devices: disks.map((path) => ({

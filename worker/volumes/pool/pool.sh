@@ -10,7 +10,7 @@ umask 022
 directory=$1
 disk=$2
 file=$directory/pool.btrfs
-pool=/work/pool
+pool=/helper/pool
 label=skep-pool
 # Without these, a stream could create a device and write to it.
 options=nodev,nosuid,noexec,noatime,nodiscard
@@ -242,11 +242,11 @@ require_time() {
 }
 
 freeze() {
-  in_time=/work/freezes/in-time
+  in_time=/helper/freezes/in-time
   # The container does not end while this file exists. skepd orders one freeze at a time.
   : >"$in_time"
   trap 'end_freeze' EXIT
-  [ ! -e /work/closing ] || fail "the helper is ending"
+  [ ! -e /helper/closing ] || fail "the helper is ending"
   # A process that waits for the disk cannot be interrupted, so another one keeps the limit.
   { sleep "$limit" && mv "$in_time" "$in_time.late" && thaw; } >/dev/null 2>&1 5>&- &
   watchdog=$!
@@ -326,15 +326,15 @@ run() {
 
 # The end of this process kills all others, and none of them may have frozen a task then.
 close() {
-  : >/work/closing
+  : >/helper/closing
   for _ in $(seq 100); do
-    [ -n "$(ls /work/freezes)" ] || break
+    [ -n "$(ls /helper/freezes)" ] || break
     sleep 0.05
   done
   exit 0
 }
 
-mkdir /work/freezes
+mkdir /helper/freezes
 exec 5>&1
 trap close TERM
 # Only skepd holds the input open, so the container ends with that process.

@@ -16,11 +16,11 @@ const CGROUPS = "/sys/fs/cgroup";
 const IS_V2 = existsSync(join(CGROUPS, "cgroup.controllers"));
 const PARENT = `skep_pool_test_${process.pid}`;
 
-/** Stands in for the program, and lets `btrfs subvolume snapshot` wait until the test removes `/work/blocked`. */
-const BLOCK = `cp "$(command -v btrfs)" /work/btrfs; touch /work/blocked
-  printf '%s\\n' '#!/bin/sh' 'while [ "$2" = snapshot ] && [ -e /work/blocked ]; do sleep 0.02; done' \\
-    'exec /work/btrfs "$@"' > /work/slow
-  chmod +x /work/slow; mount -n --options-source=disable -o remount,bind,exec /work; mount -n --bind /work/slow "$(command -v btrfs)"`;
+/** Stands in for the program, and lets `btrfs subvolume snapshot` wait until the test removes `/helper/blocked`. */
+const BLOCK = `cp "$(command -v btrfs)" /helper/btrfs; touch /helper/blocked
+  printf '%s\\n' '#!/bin/sh' 'while [ "$2" = snapshot ] && [ -e /helper/blocked ]; do sleep 0.02; done' \\
+    'exec /helper/btrfs "$@"' > /helper/slow
+  chmod +x /helper/slow; mount -n --options-source=disable -o remount,bind,exec /helper; mount -n --bind /helper/slow "$(command -v btrfs)"`;
 
 interface Blocked {
   readonly copy: CopyName;
@@ -77,7 +77,7 @@ describeWithEngine("the freeze", (socket) => {
       const starting = exec.start({ Detach: true });
       // The runtime needs this time to look at the container.
       await new Promise((resolve) => setTimeout(resolve, 500));
-      await host.inPool("rm /work/blocked");
+      await host.inPool("rm /helper/blocked");
       await starting;
       await taking;
       await waitFor(async () => expect((await exec.inspect()).ExitCode).toBe(0));
@@ -87,7 +87,7 @@ describeWithEngine("the freeze", (socket) => {
       await using host = new PoolHost(socket);
       const { isFrozen, taking } = await blockedSnapshot(host);
       await waitFor(() => expect(isFrozen()).toBe(false));
-      await host.inPool("rm /work/blocked");
+      await host.inPool("rm /helper/blocked");
       expect(String(await taking)).toContain("took longer than 3 s");
       expect(await host.pool.snapshots.list(signal)).toEqual([]);
     });
@@ -128,7 +128,7 @@ describeWithEngine("the freeze", (socket) => {
       await helper.pause();
       await waitFor(() => expect(isFrozen()).toBe(false));
       await helper.unpause();
-      await host.inPool("rm /work/blocked");
+      await host.inPool("rm /helper/blocked");
       expect(await taking).toBeInstanceOf(Error);
     });
 

@@ -200,7 +200,7 @@ export class PoolHost {
   async inPool(script: string): Promise<string> {
     const [helper] = await this.helpers();
     const { Pid } = (await helper!.inspect()).State;
-    const command = ["-t", String(Pid), "-m", "sh", "-ec", `cd /work/pool; ${script}`];
+    const command = ["-t", String(Pid), "-m", "sh", "-ec", `cd /helper/pool; ${script}`];
     return execFileSync("nsenter", command, { encoding: "utf8" }).trim();
   }
 

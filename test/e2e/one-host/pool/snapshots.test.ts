@@ -189,7 +189,7 @@ while True: signal.pause()`;
       [
         "a symbolic link",
         (id: string) => [
-          command(8, path("link"), INODE, attribute(17, Buffer.from(`/work/pool/copies/${id}`))),
+          command(8, path("link"), INODE, attribute(17, Buffer.from(`/helper/pool/copies/${id}`))),
           command(3, path("link/planted"), INODE),
         ],
       ],
