@@ -176,11 +176,17 @@ function service(
   };
 }
 
+/** It gets an image of its own, because the scheduler keeps the volumes of services with one image apart. */
 function withStandby(spec: ServiceSpec): ServiceSpec {
   const { Mounts = [] } = spec.TaskTemplate?.ContainerSpec ?? {};
+  const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec: { Image: spec.Name!, Mounts } };
   const labels = Mounts.map(({ Source }) => [`skep.standby.${Source}.enabled`, "true"] as const);
   const stack = { [STACK_LABEL]: workloadNameOf(spec.Name!) };
-  return { ...spec, Labels: { ...spec.Labels, ...stack, ...Object.fromEntries(labels) } };
+  return {
+    ...spec,
+    TaskTemplate,
+    Labels: { ...spec.Labels, ...stack, ...Object.fromEntries(labels) },
+  };
 }
 
 function withDirectory(spec: ServiceSpec, Source: string): ServiceSpec {

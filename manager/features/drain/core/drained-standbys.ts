@@ -10,12 +10,12 @@ import { otherPoolNodes } from "../../../scheduling/volumes/core/volume-switches
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
 import { chooseTarget } from "../../volumes/operations/core/nodes/choose-node.js";
+import { switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
 import {
   isInMoment,
   liveStandbyOf,
   reportedMoment,
-} from "../../volumes/operations/core/standbys/standby-moment.js";
-import { switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
+} from "../../volumes/operations/core/steps/standby-moment.js";
 
 export interface DrainedStandbys {
   readonly switches: PlannedMove[];

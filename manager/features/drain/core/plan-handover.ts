@@ -15,8 +15,8 @@ import {
 import { allSets } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
-import { liveStandbyOf } from "../../volumes/operations/core/standbys/standby-moment.js";
 import { switchoverMove, switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
+import { liveStandbyOf } from "../../volumes/operations/core/steps/standby-moment.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
 import {
   beginMove,

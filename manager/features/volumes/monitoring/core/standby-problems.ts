@@ -6,7 +6,7 @@ import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
-import { type Finding, type RuleInput } from "../../../../monitoring/problems/core/finding.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
 import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
@@ -24,7 +24,7 @@ import {
   hasLostPrimary,
   isInMoment,
   reportedMoment,
-} from "../../operations/core/standbys/standby-moment.js";
+} from "../../operations/core/steps/standby-moment.js";
 import { poolFindingKey } from "./pool-problems.js";
 import { type StandbyState, standbyStateOf, type WithNode } from "./standby-state.js";
 

@@ -16,14 +16,11 @@ import {
 import { currentNode } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { homeOf } from "../../operations/core/copies.js";
-import {
-  chooseStandby,
-  isInMaintenance,
-  poolRefusal,
-} from "../../operations/core/standbys/choose-standby.js";
+import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
+import { chooseStandby, isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
 import { failedConversions, needsConversion } from "../../operations/core/standbys/convert.js";
-import { isInMoment, reportedMoment } from "../../operations/core/standbys/standby-moment.js";
 import { standbyOutlook } from "../../operations/core/standbys/standby-outlook.js";
+import { isInMoment, reportedMoment } from "../../operations/core/steps/standby-moment.js";
 
 export type StandbyState = WithoutNode | WithNode;
 

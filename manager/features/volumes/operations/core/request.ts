@@ -44,7 +44,6 @@ import { canRestore, checkNotOutdated, homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { chooseNode, firstKey, leavesDataAlone } from "./nodes/choose-node.js";
 import type { OperationRequest, RequestFor } from "./operation-request.js";
-import { standbyToStart } from "./standbys/start-standby.js";
 import type { VolumePlanningInput } from "./step.js";
 import {
   checkMayStop,
@@ -53,6 +52,7 @@ import {
   unfinishedWarnings,
   withRestOfGroup,
 } from "./steps/sources.js";
+import { standbyToStart } from "./steps/start-standby.js";
 
 /** These operations can serve several requests. */
 export type Joinable = DistributedBackup | Listing | LocalBackup;

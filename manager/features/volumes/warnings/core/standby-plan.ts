@@ -21,7 +21,7 @@ import {
   currentNode,
 } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { poolRefusal } from "../../operations/core/standbys/choose-standby.js";
+import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
 import { roomRefusal } from "../../operations/core/nodes/service-fit.js";
 
 /** How many hosts a warning describes. */

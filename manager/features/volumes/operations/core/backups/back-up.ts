@@ -17,8 +17,8 @@ import { listRepository } from "../backup-log/listing.js";
 import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js";
 import { copyOfPart, requireHome, volumeOf } from "../copies.js";
 import { readsSnapshot, stopLimitOf } from "../nodes/choose-node.js";
-import { takeSnapshot } from "../standbys/clones.js";
 import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
+import { takeSnapshot } from "../steps/clones.js";
 import {
   checkParts,
   copyParts,

@@ -35,6 +35,7 @@ import { groupOf } from "../../../records/core/volume-group.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 import { chooseTarget, refuse } from "../nodes/choose-node.js";
+import { describeOptions } from "../steps/sources.js";
 import {
   groupsOfSet,
   isInMoment,
@@ -42,9 +43,8 @@ import {
   liveStandbyOf,
   reportedMoment,
   type StandbyMoment,
-} from "../standbys/standby-moment.js";
-import { describeIncomplete, describeMoment } from "../standbys/start-standby.js";
-import { describeOptions } from "../steps/sources.js";
+} from "../steps/standby-moment.js";
+import { describeIncomplete, describeMoment } from "../steps/start-standby.js";
 
 export type RecoveryOutlook = FromBackups | FromStandby | NoRecovery;
 

@@ -16,6 +16,7 @@ import { awaitsListing } from "../backup-log/listing.js";
 import { homeOf, volumeOf } from "../copies.js";
 import { firstKey, leavesDataAlone, refuse } from "../nodes/choose-node.js";
 import { initialFields } from "../request.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 import {
   hasLostPrimary,
   leaseOf,
@@ -24,8 +25,7 @@ import {
   reportedMoment,
   type StandbyMoment,
   timeOfMoment,
-} from "../standbys/standby-moment.js";
-import { change, type Step, type VolumePlanningInput } from "../step.js";
+} from "../steps/standby-moment.js";
 import { returnToOriginals } from "./failback.js";
 import {
   backupRefusal,

@@ -26,17 +26,10 @@ import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/moments.js";
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "../copies.js";
 import { chooseNode, firstKey } from "../nodes/choose-node.js";
-import {
-  cloneLastRound,
-  cloneStandby,
-  sendEarlyRounds,
-  takenOverAtMs,
-} from "../standbys/clones.js";
 import { conversionSources } from "../standbys/convert.js";
-import { untilLeasesEnd, untilTakenOver } from "../standbys/fence.js";
-import { hasLostPrimary } from "../standbys/standby-moment.js";
-import { describeMoment } from "../standbys/start-standby.js";
 import { change, type Run, type Step, type Writes } from "../step.js";
+import { cloneLastRound, cloneStandby, sendEarlyRounds, takenOverAtMs } from "../steps/clones.js";
+import { untilLeasesEnd, untilTakenOver } from "../steps/fence.js";
 import {
   checkParts,
   copiedBytes,
@@ -49,6 +42,8 @@ import {
   type Source,
 } from "../steps/parts.js";
 import { checkMayStop, revertSources, withRestOfGroup } from "../steps/sources.js";
+import { hasLostPrimary } from "../steps/standby-moment.js";
+import { describeMoment } from "../steps/start-standby.js";
 import { hold, holdIdOf, released, whileStopped } from "../steps/stop.js";
 import { untilDeployed } from "./await-deployment.js";
 import { withUnstarted, workingSlots } from "./failback.js";

@@ -20,6 +20,7 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import { isAvailable } from "../../../../../scheduling/volumes/core/placement/slot-placement.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { nameRefusal } from "../nodes/choose-node.js";
+import { poolRefusal } from "../nodes/pool-fit.js";
 import { constraintRefusal, directoryRefusal, roomRefusal } from "../nodes/service-fit.js";
 
 /** The label of nodes by which the guides spread services. */
@@ -83,18 +84,6 @@ export function standbyRefusal(
     directoryRefusal(view, set, node) ??
     roomRefusal(view, set, node)
   );
-}
-
-/** Why the node's pool takes no copies and snapshots, as a sentence. */
-export function poolRefusal(node: Node): string | undefined {
-  const name = `node ${nodeHostname(node)}`;
-  const { Pool, VolumeDetails } = node.description ?? {};
-  if (VolumeDetails === undefined && node.description?.Volumes === undefined)
-    return `${name} has no Docker engine`;
-  if (Pool === undefined) return `${name} needs a newer release of Skep`;
-  if (Pool.Unavailable !== undefined) return `${name} cannot have a pool: ${Pool.Unavailable}`;
-  if (Pool.Error !== undefined) return `the pool of ${name} fails: ${Pool.Error}`;
-  return Pool.Room === "full" ? `the pool of ${name} is full` : undefined;
 }
 
 /** Whether a user has taken the node out of service, so that it will probably be back soon. */

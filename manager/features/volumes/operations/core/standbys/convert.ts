@@ -16,9 +16,10 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { homeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
+import { poolRefusal } from "../nodes/pool-fit.js";
 import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
-import { isInMaintenance, poolRefusal } from "./choose-standby.js";
+import { isInMaintenance } from "./choose-standby.js";
 
 /** Each attempt may stop the services, so the pause doubles with each failure in a row. */
 const PAUSE = { firstMs: 5 * MINUTE_MS, limitMs: 360 * MINUTE_MS };

@@ -21,7 +21,7 @@ import { chooseTarget } from "../nodes/choose-node.js";
 import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
 import { withRestOfGroup } from "../steps/sources.js";
-import { groupsOfSet } from "./standby-moment.js";
+import { groupsOfSet } from "../steps/standby-moment.js";
 
 /** The end of any task can make room, but the search for a node is too costly to repeat after each. */
 const LATER: Step = { kind: "wait", name: "switchover", wakeInMs: 2 * SECOND_MS };

@@ -16,7 +16,7 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import type { Download } from "../../../backups/core/transfers.js";
 import { listedSnapshots } from "../backup-log/listing.js";
 import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
-import { poolRefusal } from "../standbys/choose-standby.js";
+import { poolRefusal } from "../nodes/pool-fit.js";
 import {
   attempt,
   change,

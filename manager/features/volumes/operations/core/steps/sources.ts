@@ -25,8 +25,8 @@ import {
   volumeOf,
 } from "../copies.js";
 import { firstKey, type Intent, orderRefusal, refuse } from "../nodes/choose-node.js";
-import { standbyToStart } from "../standbys/start-standby.js";
 import type { Source } from "./parts.js";
+import { standbyToStart } from "./start-standby.js";
 
 /**
  * Adds the rest of the group to the volumes that get a backup or a kept copy. These others stay if they

@@ -24,7 +24,7 @@ import {
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { RequestFor } from "../operation-request.js";
-import { leaseOf } from "../standbys/standby-moment.js";
+import { leaseOf } from "../steps/standby-moment.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
 export interface RevertChoice extends CopyChoice {

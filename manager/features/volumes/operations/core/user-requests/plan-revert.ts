@@ -6,8 +6,8 @@ import type { StoreView } from "../../../../../store/core/view.js";
 import { keptBackup } from "../distributed/request.js";
 import { firstKey } from "../nodes/choose-node.js";
 import { previewOperation } from "../request.js";
-import { type ChosenStandby, standbyToStart } from "../standbys/start-standby.js";
 import { revertSources } from "../steps/sources.js";
+import { type ChosenStandby, standbyToStart } from "../steps/start-standby.js";
 import { copyToRevertTo, type RevertChoice } from "./choose-volume.js";
 
 export interface RevertPreview {

@@ -5,8 +5,8 @@ import type { Part } from "../../../../../../shared/records/volume-operation.js"
 import { fail, firstStep } from "../../../../../leader/operations/core/step.js";
 import { copyOfPart, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { orderEffect, perform, type Step } from "../step.js";
-import { labelsOfCopy, type RunWithParts } from "../steps/parts.js";
 import { takeOverStep } from "./fence.js";
+import { labelsOfCopy, type RunWithParts } from "./parts.js";
 import { leaseOf, timeOfMoment } from "./standby-moment.js";
 
 /** After a round that took no longer, the last one has little left to send. */

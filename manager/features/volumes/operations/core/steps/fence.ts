@@ -9,7 +9,7 @@ import { fail, firstStep, waitUpTo } from "../../../../../leader/operations/core
 import type { Revoking } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { volumeOf } from "../copies.js";
 import { attempt, change, orderEffect, perform, type Step } from "../step.js";
-import type { RunWithParts } from "../steps/parts.js";
+import type { RunWithParts } from "./parts.js";
 import { hasLostPrimary, type Lease, leaseOf } from "./standby-moment.js";
 
 const FENCING = "waiting until the lost node is fenced";

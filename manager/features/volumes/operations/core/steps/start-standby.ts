@@ -5,7 +5,7 @@ import { fail } from "../../../../../leader/operations/core/step.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
-import type { Source } from "../steps/parts.js";
+import type { Source } from "./parts.js";
 import {
   groupsOfSet,
   hasLostPrimary,
