@@ -13,7 +13,8 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { CopyOrder, NodeOrder } from "../../shared/model/volumes/volume-orders.js";
+import type { NodeOrder } from "../../shared/model/node-order.js";
+import type { CopyOrder } from "../../shared/model/volumes/volume-orders.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { NodeAgents } from "../../test/node-agents.js";
 import { patientClock } from "../../test/setup/patient-clock.js";

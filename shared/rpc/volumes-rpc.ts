@@ -1,14 +1,10 @@
 /** The RPC method for the content of volumes (`proto/volumes.proto`), with its messages. */
 import { ERROR_CODES, type ErrorCode, InvalidArgumentError } from "../errors/cluster-error.js";
+import type { NodeOrder } from "../model/node-order.js";
 import type { Labels } from "../model/settings/setting.js";
 import type { MomentVolume, NodeMoments } from "../model/standby/moment.js";
 import type { StandbyOrder } from "../model/standby/standby-orders.js";
-import type {
-  CopyName,
-  CopyProgress,
-  HoldOrder,
-  NodeOrder,
-} from "../model/volumes/volume-orders.js";
+import type { CopyName, CopyProgress, HoldOrder } from "../model/volumes/volume-orders.js";
 import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
 import { isSet } from "./protos.js";
 import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";

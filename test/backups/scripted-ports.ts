@@ -22,8 +22,8 @@ import { abortable } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../shared/model/ids.js";
+import type { NodeOrder } from "../../shared/model/node-order.js";
 import type { StandbyOrder } from "../../shared/model/standby/standby-orders.js";
-import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
 

@@ -15,7 +15,7 @@ import { keptName } from "../../manager/scheduling/volumes/core/model/copy-names
 import type { Transaction } from "../../manager/store/store-access.js";
 import { NotFoundError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
+import type { NodeOrder } from "../../shared/model/node-order.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import type { Volume, VolumeCopy } from "../../shared/records/volume.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";

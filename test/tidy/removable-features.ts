@@ -13,7 +13,7 @@ const LISTS = [
   "cli/features/features.ts",
   "dashboard/pages/service-page.tsx",
   "manager/features/features.ts",
-  "node/as-worker/worker.ts",
+  "node/as-worker/create-tunnels.ts",
   "shared/features/features.ts",
   // Programs for developers.
   "bench/main.ts",

@@ -3,18 +3,9 @@
  * its name and its id, so a late or outdated order cannot change another copy.
  */
 import type { NodeId } from "../ids.js";
-import type { StandbyOrder } from "../standby/standby-orders.js";
 import type { CopyName } from "./copy-name.js";
 
 export type { CopyName };
-
-export type NodeOrder =
-  | CopyOrder
-  | CreateOrder
-  | DiscardOrder
-  | HoldOrder
-  | RenameOrder
-  | StandbyOrder;
 
 /** Creates an empty volume. It is refused if another copy has the name. */
 export interface CreateOrder {

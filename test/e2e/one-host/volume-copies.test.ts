@@ -9,11 +9,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { ClusterId, NodeId } from "../../../shared/model/ids.js";
+import type { NodeOrder } from "../../../shared/model/node-order.js";
 import type {
   CopyName,
   CopyOrder,
   CopyProgress,
-  NodeOrder,
 } from "../../../shared/model/volumes/volume-orders.js";
 import { silentLogger as logger } from "../../../shared/ports/logger.js";
 import { seededRandom } from "../../../shared/ports/random.js";

@@ -1,6 +1,7 @@
 /** Carries out orders on simulated disks, as `shared/model/volumes/volume-orders.ts` specifies them. */
 import type { NodeVolumes } from "../../../manager/features/volumes/operations/transport/node-volumes.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import type { NodeOrder } from "../../../shared/model/node-order.js";
 import type { NodeMoments } from "../../../shared/model/standby/moment.js";
 import type { StandbyOrder } from "../../../shared/model/standby/standby-orders.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
@@ -8,7 +9,6 @@ import type {
   CopyName,
   CopyOrder,
   DiscardOrder,
-  NodeOrder,
   RenameOrder,
 } from "../../../shared/model/volumes/volume-orders.js";
 import type { Copy } from "./facts.js";

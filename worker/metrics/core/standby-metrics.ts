@@ -1,13 +1,7 @@
 /** The rounds of a host as metrics. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, oneSample } from "../../../shared/metrics/core/metric.js";
-
-export interface StandbyFigures {
-  /** The volumes of which this host receives rounds, by the keys of their records. */
-  readonly ages: readonly { readonly key: string; readonly ageMs: number }[];
-  readonly sentBytes: number;
-  readonly failedRounds: number;
-}
+import type { StandbyFigures } from "../../../shared/model/standby/standby-figures.js";
 
 export function standbyMetrics(figures: StandbyFigures | undefined): readonly Metric[] {
   const ages = figures?.ages ?? [];

@@ -1,10 +1,11 @@
 /** The state of a host as metrics: its session, engine, DNS server, and what its tasks use. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metrics/core/metric.js";
+import type { StandbyFigures } from "../../../shared/model/standby/standby-figures.js";
 import type { RouteTotal } from "../../routes/core/traffic-counter.js";
 import { routeMetrics } from "./route-metrics.js";
 import type { UsageByService } from "./service-usage.js";
-import { type StandbyFigures, standbyMetrics } from "./standby-metrics.js";
+import { standbyMetrics } from "./standby-metrics.js";
 
 export interface WorkerFigures {
   /** Whether the agent has a session with a manager. */

@@ -12,10 +12,10 @@ import { FailedPreconditionError, UnavailableError } from "../../../shared/error
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeMoments, ReceivedMoment } from "../../../shared/model/standby/moment.js";
 import type { Replication } from "../../../shared/model/standby/replication.js";
+import type { StandbyFigures } from "../../../shared/model/standby/standby-figures.js";
 import type { ReplicationOrder } from "../../../shared/model/standby/standby-orders.js";
 import type { CopyProgress } from "../../../shared/model/volumes/volume-orders.js";
 import type { Random } from "../../../shared/ports/random.js";
-import type { StandbyFigures } from "../../metrics/core/standby-metrics.js";
 import type { AssignedPool } from "../assigned-pool.js";
 import type { Fence } from "../fence/fence.js";
 import type { Snapshots } from "../pool/snapshots.js";

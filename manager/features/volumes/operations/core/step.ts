@@ -4,8 +4,8 @@ import { SECOND_MS } from "../../../../../shared/core/time.js";
 import type { DiskRoom } from "../../../../../shared/model/disk-room.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import type { NodeOrder } from "../../../../../shared/model/node-order.js";
 import type { NodeMoments, ReceivedMoment } from "../../../../../shared/model/standby/moment.js";
-import type { NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
 import type {
   Archive,
   BackupLog,

@@ -1,8 +1,9 @@
 /** The port through which operations reach the volumes of nodes. */
 import { UnavailableError } from "../../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
+import type { NodeOrder } from "../../../../../shared/model/node-order.js";
 import type { NodeMoments } from "../../../../../shared/model/standby/moment.js";
-import type { CopyProgress, NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
+import type { CopyProgress } from "../../../../../shared/model/volumes/volume-orders.js";
 
 export interface OrderContext {
   /** Aborting ends the order's processes on all nodes. */

@@ -1,6 +1,6 @@
 /** Reads, writes, copies and removes volumes on any node, through the node's agent. */
 import type { NodeId } from "../../../../../shared/model/ids.js";
-import type { NodeOrder } from "../../../../../shared/model/volumes/volume-orders.js";
+import type { NodeOrder } from "../../../../../shared/model/node-order.js";
 import type { VolumeOrder, VolumeRequest } from "../../../../../shared/rpc/volumes-rpc.js";
 import type { AgentStreamsOptions } from "../../../../dispatcher/node-access/agent-streams.js";
 import { MessageStreams } from "../../../../dispatcher/node-access/message-streams.js";
