@@ -1,11 +1,11 @@
 // The problems of standbys, with their waiting times and their remedies.
 import { expect, test } from "vitest";
 
-import { volumeEvents } from "../../manager/features/volumes/monitoring/core/volume-events.js";
 import { notificationOf } from "../../manager/features/notifications/core/notification.js";
+import { volumeEvents } from "../../manager/features/volumes/monitoring/core/volume-events.js";
+import { write } from "../../manager/features/volumes/operations/write-step.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { keptName } from "../../manager/scheduling/volumes/core/model/copy-names.js";
-import { write } from "../../manager/features/volumes/operations/write-step.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { Problem, ProblemList } from "../../shared/docker-api/problem.js";
 import { formatTime } from "../../shared/model/format-time.js";
@@ -114,7 +114,10 @@ test("the remedy of a standby that is too old begins its takeover, which is anno
 
   // No leader carries the operation out, so the command is interrupted while it follows.
   const interrupt = new AbortController();
-  const begun = swarm.clock.duringNextSleep(() => Promise.resolve(interrupt.abort()));
+  const begun = swarm.clock.duringNextSleep(() => {
+    interrupt.abort();
+    return Promise.resolve();
+  });
   await swarm.skep(adviceIn(problem!.Remedy)[0]!.line, { interrupted: interrupt.signal });
   await begun;
   const [operation] = allOperations(store.committed);

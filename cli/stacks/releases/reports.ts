@@ -8,7 +8,7 @@ import { describeTimedCanaries } from "../../../shared/model/canary.js";
 import { routesOf } from "../../../shared/model/route.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
 import { serviceName } from "../../../shared/model/service.js";
-import { standbyNotice } from "../../../shared/plan-text/new-standbys.js";
+import { standbyNotice } from "../../../shared/model/standby/plan-words.js";
 import { routesOfServices } from "../../../shared/rollout/core/route-waits.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { secretValuesOf } from "../../flags/show-values.js";

@@ -1,12 +1,12 @@
 /** `x-standby` of a volume or of the whole file, as labels of all services that mount the volume. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { STANDBY } from "../../../shared/model/settings/table/standby.js";
+import { standbyLabel } from "../../../shared/model/standby/standby-policy.js";
 import {
   type MountingService,
   standbyObstacle,
   whyNoStandbyIsNeeded,
-} from "../../../shared/model/standby/standby-obstacle.js";
-import { standbyLabel } from "../../../shared/model/standby/standby-policy.js";
+} from "../../../shared/model/standby-obstacle.js";
 import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import { located, type Problems } from "../core/problems.js";
 import { positionOf } from "../core/yaml-tree.js";

@@ -21,8 +21,9 @@ import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
 import { volumeEvents } from "./monitoring/core/volume-events.js";
 import { explainVolumes } from "./operations/core/user-requests/explain-volumes.js";
 import { releaseFile } from "./operations/requests.js";
-import { checkStandbys } from "./records/core/check-standbys.js";
-import { dataWarnings, dryRunWarnings, requestWarnings } from "./warnings/core/change-warnings.js";
+import { checkStandbys } from "./standbys/core/check-standbys.js";
+import { standbyWarnings } from "./standbys/core/standby-plan.js";
+import { dataWarnings, dryRunWarnings } from "./warnings/core/change-warnings.js";
 
 export const volumes: Feature = {
   routes: [...archiveRoutes, ...backupRoutes, ...restoreRoutes, ...volumeRoutes],
@@ -47,7 +48,7 @@ export const volumes: Feature = {
   releaseFile,
   dataWarnings,
   dryRunWarnings,
-  requestWarnings,
+  requestWarnings: standbyWarnings,
   serviceWarnings: (view, { service }) => backupWarnings(view, service),
   explainService: (service, { atMs, view }) => ({
     Circumstances: explainVolumes(view, service, atMs),

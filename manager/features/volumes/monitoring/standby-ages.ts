@@ -7,8 +7,8 @@ import type { NodeMoments } from "../../../../shared/model/standby/moment.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import type { Loop, LoopContext } from "../../../leader/loops/loop.js";
+import { standbyNodeIds } from "../operations/core/standbys/show-standby.js";
 import { type NodeVolumes, readMoments } from "../operations/transport/node-volumes.js";
-import { standbyNodeIds } from "./core/show-standby.js";
 import { LAST_STANDBY_ANSWERS } from "./core/standby-metrics.js";
 
 /** A node answers from its memory. One that takes longer must not hold up a list. */

@@ -41,8 +41,8 @@ import { isReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/man
 import type { StoreView } from "../../../../store/core/view.js";
 import { checkRouterObjects } from "../../../routes/check-routes.js";
 import { switchRoutes } from "../../../routes/route-owners.js";
+import { planStandbys } from "../../../volumes/standbys/core/standby-plan.js";
 import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.js";
-import { planStandbys } from "../../../volumes/warnings/core/standby-plan.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 import { simulateMove } from "./core/volume-moves.js";

@@ -9,7 +9,7 @@ import {
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { hasOnlyHistory } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { showStandby, type StandbyAnswers } from "../../monitoring/core/show-standby.js";
+import { showStandby, type StandbyAnswers } from "../../operations/core/standbys/show-standby.js";
 import { listCopies } from "../../operations/core/user-requests/list-volumes.js";
 import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";

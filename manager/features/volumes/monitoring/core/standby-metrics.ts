@@ -4,7 +4,7 @@ import { STANDBY_STATES } from "../../../../../shared/model/standby/standby-word
 import { MemoryKey } from "../../../../leader/core/feature-memory.js";
 import type { LeaderFigures } from "../../../../monitoring/metrics/core/cluster-metrics.js";
 import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { showStandby, type StandbyAnswers } from "./show-standby.js";
+import { showStandby, type StandbyAnswers } from "../../operations/core/standbys/show-standby.js";
 
 export const LAST_STANDBY_ANSWERS = new MemoryKey<StandbyAnswers["byNode"]>("answers of standbys");
 

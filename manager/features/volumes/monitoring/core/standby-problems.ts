@@ -21,12 +21,16 @@ import { recoveryOf } from "../../operations/core/replace/recovery-outlook.js";
 import { isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
 import { failedConversions, needsConversion } from "../../operations/core/standbys/convert.js";
 import {
+  type StandbyState,
+  standbyStateOf,
+  type WithNode,
+} from "../../operations/core/standbys/standby-state.js";
+import {
   hasLostPrimary,
   isInMoment,
   reportedMoment,
 } from "../../operations/core/steps/standby-moment.js";
 import { poolFindingKey } from "./pool-problems.js";
-import { type StandbyState, standbyStateOf, type WithNode } from "./standby-state.js";
 
 export const STANDBY_PROBLEM_KINDS = [
   "standby.missing",

@@ -1,6 +1,6 @@
 /** Finds the copies of former primaries that have returned. Each may have writes that its standby lacked. */
-import { shellWord } from "../../../../../shared/core/shell-word.js";
 import { Multimap } from "../../../../../shared/core/multimap.js";
+import { shellWord } from "../../../../../shared/core/shell-word.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";

@@ -1,11 +1,11 @@
 /** A rollback keeps the standbys of volumes as they are now, because an earlier release could end them unnoticed. */
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
 import { STANDBY } from "../../../../../../shared/model/settings/table/standby.js";
-import { standbyObstacle } from "../../../../../../shared/model/standby/standby-obstacle.js";
 import {
   standbyLabel,
   standbyPolicyOf,
 } from "../../../../../../shared/model/standby/standby-policy.js";
+import { standbyObstacle } from "../../../../../../shared/model/standby-obstacle.js";
 import { localVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
 
 /** @param present the specs of the stack's services before the rollback, of which only the labels are read */

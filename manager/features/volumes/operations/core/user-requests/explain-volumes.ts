@@ -23,9 +23,9 @@ import {
   isReplica,
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { showStandby } from "../../../monitoring/core/show-standby.js";
 import { homeOf } from "../copies.js";
 import { recoveryOf } from "../replace/recovery-outlook.js";
+import { showStandby } from "../standbys/show-standby.js";
 
 export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
   const slots = new Set(view.tasksOfService(service.id).map(slotKey));

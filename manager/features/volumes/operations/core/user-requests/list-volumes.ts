@@ -26,9 +26,9 @@ import { isReplica } from "../../../../../scheduling/volumes/core/model/volume-s
 import { volumeNamesOn } from "../../../../../scheduling/volumes/core/placement/slot-volumes.js";
 import { volumePlace } from "../../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { showStandby, type StandbyAnswers } from "../../../monitoring/core/show-standby.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { recoveryOf } from "../replace/recovery-outlook.js";
+import { showStandby, type StandbyAnswers } from "../standbys/show-standby.js";
 
 /** The copies of named volumes that nodes of the cluster have, ordered by name and then by host. */
 export function listVolumes(view: StoreView, answers?: StandbyAnswers): ClusterVolume[] {

@@ -1,14 +1,14 @@
 /** The standby of a volume as the API shows it. */
-import { SECOND_MS } from "../../../../../shared/core/time.js";
-import type { StandbyStatus } from "../../../../../shared/docker-api/volume.js";
-import { formatTime } from "../../../../../shared/model/format-time.js";
-import type { NodeId } from "../../../../../shared/model/ids.js";
-import { nodeHostname } from "../../../../../shared/model/node.js";
-import type { NodeMoments } from "../../../../../shared/model/standby/moment.js";
-import { DEFAULT_MAX_AGE_MS } from "../../../../../shared/model/standby/standby-policy.js";
-import type { Volume } from "../../../../../shared/records/volume.js";
-import { allSets } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
-import type { StoreView } from "../../../../store/core/view.js";
+import { SECOND_MS } from "../../../../../../shared/core/time.js";
+import type { StandbyStatus } from "../../../../../../shared/docker-api/volume.js";
+import { formatTime } from "../../../../../../shared/model/format-time.js";
+import type { NodeId } from "../../../../../../shared/model/ids.js";
+import { nodeHostname } from "../../../../../../shared/model/node.js";
+import type { NodeMoments } from "../../../../../../shared/model/standby/moment.js";
+import { DEFAULT_MAX_AGE_MS } from "../../../../../../shared/model/standby/standby-policy.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
+import { allSets } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import type { StoreView } from "../../../../../store/core/view.js";
 import { standbyStateOf, type WithNode } from "./standby-state.js";
 
 /** What the standbys have answered. A node that has not answered is absent. */

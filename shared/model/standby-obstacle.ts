@@ -1,17 +1,17 @@
 /** What in the spec of a service rules out a standby of one of its volumes, in any cluster. */
-import type { ServiceFrame } from "../../docker-api/service-spec.js";
-import type { TaskSpec } from "../../docker-api/task-spec.js";
-import { replicatedKey } from "../replicated-volumes.js";
-import { isRouted } from "../route.js";
-import { isGlobal, serviceName } from "../service.js";
+import type { ServiceFrame } from "../docker-api/service-spec.js";
+import type { TaskSpec } from "../docker-api/task-spec.js";
+import { replicatedKey } from "./replicated-volumes.js";
+import { isRouted } from "./route.js";
+import { isGlobal, serviceName } from "./service.js";
+import { whyUnfenceable } from "./standby/unfenceable.js";
 import {
   localVolumes,
   VOLUMES_STAY_LABEL,
   volumesAreReplicated,
   volumesStay,
-} from "../volumes/local-volumes.js";
-import { sharedVolumes } from "../volumes/shared-volumes.js";
-import { whyUnfenceable } from "./unfenceable.js";
+} from "./volumes/local-volumes.js";
+import { sharedVolumes } from "./volumes/shared-volumes.js";
 
 export interface MountingService {
   readonly frame: ServiceFrame;

@@ -2,19 +2,19 @@
 import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { valueProblem } from "../../../../../shared/model/settings/setting.js";
-import { STANDBY } from "../../../../../shared/model/settings/table/standby.js";
 import { shortened } from "../../../../../shared/model/settings/syntax.js";
+import { STANDBY } from "../../../../../shared/model/settings/table/standby.js";
 import { STANDBY_FORMAT } from "../../../../../shared/model/standby/replication.js";
-import {
-  type MountingService,
-  standbyObstacle,
-} from "../../../../../shared/model/standby/standby-obstacle.js";
 import {
   refusesStandby,
   standbyLabel,
   standbyPolicyOf,
   standbySources,
 } from "../../../../../shared/model/standby/standby-policy.js";
+import {
+  type MountingService,
+  standbyObstacle,
+} from "../../../../../shared/model/standby-obstacle.js";
 import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
 import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.js";
 import { borrowsVolumes, sourcesOf } from "../../../../scheduling/volumes/core/model/mounts.js";
@@ -40,7 +40,7 @@ export function checkStandbys(view: StoreView, service: Service, before?: Servic
   const asked = labelled.filter((source) => standbyPolicyOf(service.frame.Labels, source));
   for (const source of asked) {
     const isNew = standbyPolicyOf(before?.frame.Labels, source) === undefined;
-    const reason = refusalReason(view, service, source, isNew);
+    const reason = refusalReason(view, service, source, { isNew });
     if (reason !== undefined)
       throw new InvalidArgumentError(
         `volume "${shortened(source)}" cannot have a standby, because ${reason}`,
@@ -70,7 +70,7 @@ function refusalReason(
   view: StoreView,
   service: Service,
   source: string,
-  isNew: boolean,
+  { isNew }: { readonly isNew: boolean },
 ): string | undefined {
   // A rollback keeps the labels, also if its revision lacks the volume.
   if (mountOf(view, service, source) === undefined)

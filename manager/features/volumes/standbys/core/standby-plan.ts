@@ -3,11 +3,13 @@ import type { PlannedStandbys } from "../../../../../shared/docker-api/stack-pla
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import { isDown, type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
+import { standbyNotice } from "../../../../../shared/model/standby/plan-words.js";
 import { standbyPolicyOf } from "../../../../../shared/model/standby/standby-policy.js";
 import { isPlaced } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
+import type { AnsweredRequest } from "../../../../api/core/service-rules.js";
 import {
   anonymousTie,
   describeTie,
@@ -71,6 +73,15 @@ export function planStandbys(view: StoreView, { before, changed }: StandbyChange
     gained: gained.length === 0 ? undefined : describeGain(view, gained, groups),
     warnings: [...new Set(warnings)],
   };
+}
+
+/** The plan of a stack says the same once for all of its services. */
+export function standbyWarnings(view: StoreView, { after, before }: AnsweredRequest): string[] {
+  if (sourcesOf(view, after).length === 0) return [];
+  const others = view.services().filter(({ id }) => id !== after.id);
+  const change = { before: before ? [...others, before] : others, changed: [after] };
+  const { gained, warnings } = planStandbys(view, change);
+  return [...(gained ? [standbyNotice(gained)] : []), ...warnings];
 }
 
 function standbyGroups(view: StoreView, services: readonly Service[]): StandbyGroup[] {

@@ -1,5 +1,5 @@
 /** What a plan says about the volumes that gain a standby. */
-import type { PlannedStandbys } from "../docker-api/stack-plan.js";
+import type { PlannedStandbys } from "../../docker-api/stack-plan.js";
 
 /** The first line is a step of the plan, and the others are its details. */
 export function standbyLines({ ByGroup, Converted, Stopped, Volumes }: PlannedStandbys): string[] {

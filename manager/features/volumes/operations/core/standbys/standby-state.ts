@@ -1,26 +1,26 @@
 /** How far the standby of a volume is, by the stored reports of the nodes. */
-import { isDown, type Node } from "../../../../../shared/model/node.js";
-import { standbyPolicyOf } from "../../../../../shared/model/standby/standby-policy.js";
-import type { Volume } from "../../../../../shared/records/volume.js";
-import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { isDown, type Node } from "../../../../../../shared/model/node.js";
+import { standbyPolicyOf } from "../../../../../../shared/model/standby/standby-policy.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
+import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
   replicationReport,
   setOf,
-} from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
-import { usersOf } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
+} from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { usersOf } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import {
   isCommitted,
   isConversion,
   isFromStandby,
-} from "../../../../scheduling/volumes/core/model/operation-kinds.js";
-import { currentNode } from "../../../../scheduling/volumes/core/model/volume-state.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { homeOf } from "../../operations/core/copies.js";
-import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
-import { chooseStandby, isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
-import { failedConversions, needsConversion } from "../../operations/core/standbys/convert.js";
-import { standbyOutlook } from "../../operations/core/standbys/standby-outlook.js";
-import { isInMoment, reportedMoment } from "../../operations/core/steps/standby-moment.js";
+} from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
+import { currentNode } from "../../../../../scheduling/volumes/core/model/volume-state.js";
+import type { StoreView } from "../../../../../store/core/view.js";
+import { homeOf } from "../copies.js";
+import { poolRefusal } from "../nodes/pool-fit.js";
+import { isInMoment, reportedMoment } from "../steps/standby-moment.js";
+import { chooseStandby, isInMaintenance } from "./choose-standby.js";
+import { failedConversions, needsConversion } from "./convert.js";
+import { standbyOutlook } from "./standby-outlook.js";
 
 export type StandbyState = WithoutNode | WithNode;
 
