@@ -13,7 +13,7 @@ import { BEGIN_ROUND } from "../shared/rpc/rounds-rpc.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { sharedCluster } from "../test/identities.js";
-import { MemoryPool } from "../test/standby/memory-pool.js";
+import { MemoryPool } from "../test/standbys/memory-pool.js";
 import { temporaryFolder } from "../test/test-host.js";
 import { AssignedPool } from "../worker/volumes/assigned-pool.js";
 import { HostRounds } from "../worker/volumes/standby/host-rounds.js";

@@ -8,7 +8,10 @@ export const PoolDescription = struct({
   Unavailable: Text,
   /** The disk of its own. Absent if the pool is a file. */
   Device: Text,
-  /** `low`: the pool cannot grow, and little of it is free. `full`: it takes no more snapshots. Absent while there is room. */
+  /**
+   * `low`: the pool cannot grow, and little of it is free. `full`: it takes no transfer, and only one
+   * snapshot of a copy a minute. Absent while there is room.
+   */
   Room: choice("low", "full"),
   /** Why the pool cannot be used now. */
   Error: Text,

@@ -24,7 +24,7 @@ import { testCluster } from "../../identities.js";
 import { namespacePath, Namespaces, PATH, runInside } from "../../network/namespaces.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
-import { FencedHost, NEVER, poolWith } from "../../standby/fence-fixture.js";
+import { FencedHost, NEVER, poolWith } from "../../standbys/fence-fixture.js";
 
 const TASK = "10.9.0.2";
 const NEIGHBOUR = "10.9.0.3";

@@ -198,7 +198,8 @@ export class HostPool {
   #logFailure(error: unknown, signal: AbortSignal): void {
     const { logger } = this.#options;
     if (signal.aborted) return;
-    if (error instanceof EngineUnavailableError) logger.debug({ error }, "the pool awaits the engine");
+    if (error instanceof EngineUnavailableError)
+      logger.debug({ error }, "the pool awaits the engine");
     else if (error instanceof ClusterError) logger.warn({ error }, "failed to look after the pool");
     else logger.error({ error }, "failed to look after the pool");
   }

@@ -111,7 +111,10 @@ export class PoolSpace {
   }
 
   describeShortage(pool: AttachedPool, usage: PoolUsage): string {
-    return describeRoom(this.#options.hostname, { ...this.room(pool, usage), FreeBytes: usage.freeBytes });
+    return describeRoom(this.#options.hostname, {
+      ...this.room(pool, usage),
+      FreeBytes: usage.freeBytes,
+    });
   }
 
   /** Keeps the pool ahead of a writer for as long as it can. @returns the shortage; undefined if the signal has aborted */
@@ -181,6 +184,8 @@ function readAllocation(uuid: string): Allocation {
       },
     };
   } catch (cause) {
-    throw new UnavailableError(`failed to measure the pool: ${(cause as Error).message}`, { cause });
+    throw new UnavailableError(`failed to measure the pool: ${(cause as Error).message}`, {
+      cause,
+    });
   }
 }

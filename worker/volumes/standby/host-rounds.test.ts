@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { replication, type RoundsHost, RoundsWorld } from "../../../test/standby/rounds-world.js";
+import { replication, type RoundsHost, RoundsWorld } from "../../../test/standbys/rounds-world.js";
 
 const NEVER = new AbortController().signal;
 const LARGE = "x".repeat(200_000);

@@ -24,7 +24,10 @@ export interface LedgerFiles {
 }
 
 export function ledgerFiles(folder: string, logger: Logger): LedgerFiles {
-  const paths = { durable: join(folder, "moments.json"), soon: join(folder, "recent-moments.json") };
+  const paths = {
+    durable: join(folder, "moments.json"),
+    soon: join(folder, "recent-moments.json"),
+  };
   return {
     read: (safety) => readReplaceableJson(paths[safety], logger),
     write: (safety, content) => replaceFile(paths[safety], JSON.stringify(content), safety),

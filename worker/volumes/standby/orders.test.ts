@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeMoments } from "../../../shared/model/standby/moment.js";
 import { LEASE_END_MS } from "../../../shared/standby/lease-grantor.js";
-import { replication, type RoundsHost, RoundsWorld } from "../../../test/standby/rounds-world.js";
+import { replication, type RoundsHost, RoundsWorld } from "../../../test/standbys/rounds-world.js";
 
 const NEVER = new AbortController().signal;
 

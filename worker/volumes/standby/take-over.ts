@@ -81,7 +81,10 @@ async function awaitLastRound(
     if (moment === undefined) return;
     const { began, primaryId } = moment;
     if (began.bootId === ended.bootId && began.uptimeMs >= ended.uptimeMs) return;
-    const waitMs = Math.min(limitMs - clock.nowMs(), SILENT_AFTER_MS - receiver.silenceMs(primaryId));
+    const waitMs = Math.min(
+      limitMs - clock.nowMs(),
+      SILENT_AFTER_MS - receiver.silenceMs(primaryId),
+    );
     if (waitMs <= 0) return;
     await receiver.changes.waitAtMost(clock, waitMs, signal);
     signal.throwIfAborted();

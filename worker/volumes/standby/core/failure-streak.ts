@@ -21,5 +21,9 @@ export function withFailure(
   if (streak === undefined) return { count: 1, sinceMs: nowMs };
   const { count, report, sinceMs } = streak;
   const dueMs = report === undefined ? sinceMs + LATE_AFTER_MS : report.atMs + REPORT_STAYS_MS;
-  return { ...streak, count: count + 1, ...(nowMs >= dueMs && { report: { message, atMs: nowMs } }) };
+  return {
+    ...streak,
+    count: count + 1,
+    ...(nowMs >= dueMs && { report: { message, atMs: nowMs } }),
+  };
 }

@@ -125,7 +125,10 @@ export function withTakeOver(ledger: Ledger, key: string, takenOverBy: string): 
 }
 
 export function withoutKey({ kept, moments }: Ledger, key: string): Ledger {
-  return { moments: withoutVolumes(moments, [key]), kept: kept.filter((entry) => entry.key !== key) };
+  return {
+    moments: withoutVolumes(moments, [key]),
+    kept: kept.filter((entry) => entry.key !== key),
+  };
 }
 
 export function withoutExpired(ledger: Ledger, wallMs: number): Ledger {
