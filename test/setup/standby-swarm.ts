@@ -10,7 +10,7 @@ import type { Volume } from "../../shared/records/volume.js";
 import type { SkepRun } from "./run-skep.js";
 import { SimulatedSwarm } from "./simulated-swarm.js";
 
-export const KEYS = ["shop_data", "shop_files"];
+const KEYS = ["shop_data", "shop_files"];
 
 /** The stack `shop`, whose first task starts on `n1`. */
 export function shop(top = "", { data = "", db = "", files = "" } = {}): string {

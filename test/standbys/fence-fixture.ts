@@ -13,7 +13,7 @@ import { AssignedPool } from "../../worker/volumes/assigned-pool.js";
 import type { FenceState, Lease } from "../../worker/volumes/fence/core/fence-state.js";
 import { HostFence, type Renewer } from "../../worker/volumes/fence/host-fence.js";
 
-export const COPY = "copy-1";
+const COPY = "copy-1";
 export const NEVER = new AbortController().signal;
 const RUNNING: TaskObservation = {
   kind: "running",

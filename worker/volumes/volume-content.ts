@@ -35,6 +35,7 @@ import {
   VOLUME_ARCHIVE_TYPE,
   VOLUME_FOLDER,
 } from "../../shared/tar/volume-archive.js";
+import { pooledPlace } from "../engine/core/pooled-options.js";
 import { taskOf } from "../engine/docker/container-labels.js";
 import {
   contentLabels,
@@ -45,7 +46,6 @@ import type { EngineIdentity } from "../engine/engine.js";
 import type { Copier } from "./copier.js";
 import type { DiskGuard } from "./disk-guard/disk-guard.js";
 import { OrderQueue } from "./order-queue.js";
-import { pooledPlace } from "../engine/core/pooled-options.js";
 import type { HostPool } from "./pool/host-pool.js";
 import {
   type EngineContainer,

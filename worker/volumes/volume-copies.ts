@@ -33,6 +33,7 @@ import type {
 } from "../../shared/model/volumes/volume-orders.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DiskOrder, ReceiveOrder, SendOrder } from "../../shared/rpc/volumes-rpc.js";
+import { engineOptions } from "../engine/core/pooled-options.js";
 import {
   type EngineVolume,
   type LocalCopy,
@@ -44,7 +45,6 @@ import { contentLabels, localCopies, type VolumeList } from "../engine/docker/vo
 import type { Copier, CopyRun } from "./copier.js";
 import { type HostScript, runScript } from "./host-script.js";
 import { OrderQueue } from "./order-queue.js";
-import { engineOptions } from "../engine/core/pooled-options.js";
 import type { HostPool } from "./pool/host-pool.js";
 import { uncancelled, type VolumeEngine } from "./volume-engine.js";
 import type { VolumeHolds } from "./volume-holds.js";

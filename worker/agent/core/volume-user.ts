@@ -2,9 +2,9 @@
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import { macOf } from "../../../shared/model/mac-address.js";
 import { whyUnfenceable } from "../../../shared/model/standby/unfenceable.js";
+import type { VolumeUser } from "../../volumes/fence/core/fence-state.js";
 import type { Assignment } from "./apply-assignments.js";
 import { mountedVolumes } from "./held-tasks.js";
-import type { VolumeUser } from "../../volumes/fence/core/fence-state.js";
 
 /** Undefined if the task mounts no local volume. */
 export function volumeUserOf(

@@ -22,8 +22,8 @@ import {
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { pooledPlace } from "../core/pooled-options.js";
 import { networkMounts } from "../core/network-mounts.js";
+import { pooledPlace } from "../core/pooled-options.js";
 import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {
   type EngineVolume,

@@ -14,9 +14,9 @@ import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js"
 import { describeRoom, describeSize } from "../../../shared/model/disk-room.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { programPath } from "../../../shared/program-path.js";
+import { DEVICE_LINKS } from "../../engine/core/pooled-options.js";
 import { derivedCopyId } from "../../engine/docker/volume-ids.js";
 import { uncancelled, type VolumeEngine } from "../volume-engine.js";
-import { DEVICE_LINKS } from "../../engine/core/pooled-options.js";
 import { parseContent, type PoolContent } from "./core/layout.js";
 import { type Backing, firstSize, POOL_BYTES_MIN } from "./core/pool-room.js";
 import { FreezeRecord } from "./freeze-record.js";

@@ -19,15 +19,15 @@ import type { SnapshotName } from "../../../shared/model/standby/moment.js";
 import type { CopyName } from "../../../shared/model/volumes/copy-name.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import type { EngineVolume, LocalCopy } from "../../engine/docker/volume-ids.js";
-import { contentLabels, localCopies } from "../../engine/docker/volume-list.js";
-import { uncancelled, type VolumeEngine } from "../volume-engine.js";
 import {
   copyPath,
   engineOptions,
   escapeName,
   type PooledPlace,
 } from "../../engine/core/pooled-options.js";
+import type { EngineVolume, LocalCopy } from "../../engine/docker/volume-ids.js";
+import { contentLabels, localCopies } from "../../engine/docker/volume-list.js";
+import { uncancelled, type VolumeEngine } from "../volume-engine.js";
 import { type Marks, parseMarks, snapshotPath } from "./core/layout.js";
 import { findLeftovers } from "./core/leftovers.js";
 import type { Freezer } from "./freezer.js";

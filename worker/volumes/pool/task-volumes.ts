@@ -8,11 +8,11 @@ import type { TaskTemplate } from "../../../shared/model/assignment.js";
 import { standbyPolicyOf } from "../../../shared/model/standby/standby-policy.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { freezerGroup } from "../../engine/core/freezer-group.js";
+import { pooledPlace } from "../../engine/core/pooled-options.js";
 import type { ContainerConfig } from "../../engine/docker/container-config.js";
 import type { VolumeProvider } from "../../engine/docker/volume-provider.js";
 import type { VolumeEngine } from "../volume-engine.js";
-import { freezerGroup } from "../../engine/core/freezer-group.js";
-import { pooledPlace } from "../../engine/core/pooled-options.js";
 import type { PoolMount } from "./pool-mount.js";
 import type { NewCopy, PooledCopies } from "./pooled-copies.js";
 
