@@ -7,7 +7,7 @@ import type {
 } from "../../../../shared/docker-api/maintenance.js";
 import { isRestoredCopy, outlastsDrain } from "../../../../shared/model/backup.js";
 import { isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
-import { isDown } from "../../../../shared/model/node.js";
+import { isDown, type Node } from "../../../../shared/model/node.js";
 import { primaryOf } from "../../../../shared/model/primary.js";
 import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
@@ -39,10 +39,7 @@ export function* predictDrain(
 ): Generator<undefined, DrainPlan> {
   const before = yield* copyState(view);
   const nodes = [...new Set(request.Nodes.map((reference) => findNode(before, reference)))];
-  const leaving = nodes
-    .filter((node) => !isDown(node))
-    .flatMap((node) => before.tasksOfNode(node.id))
-    .filter((task) => isPlaced(task) && isActive(task));
+  const leaving = leavingTasks(before, nodes);
   const services = servicesOf(before, leaving);
   const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
   const standbys = drainedStandbys(before, nodes);
@@ -102,6 +99,13 @@ export function* predictDrain(
     UnconfirmedMembers: unconfirmed,
     Obstacles: [...refusals, ...obstacles],
   };
+}
+
+function leavingTasks(view: StoreView, nodes: readonly Node[]): Task[] {
+  return nodes
+    .filter((node) => !isDown(node))
+    .flatMap((node) => view.tasksOfNode(node.id))
+    .filter((task) => isPlaced(task) && isActive(task));
 }
 
 /** Skep's own jobs are left out, because they end by themselves, or are tried again. */

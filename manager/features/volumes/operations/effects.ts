@@ -39,7 +39,7 @@ export async function carryOut(
   signal: AbortSignal,
   operationId: string,
 ): Promise<Answer> {
-  const { clock, nodes, rooms, storage, store } = options;
+  const { rooms, storage, store } = options;
   if (effect.kind === "close") {
     await storage.close(operationId, signal);
     return {};
@@ -54,14 +54,7 @@ export async function carryOut(
     case "order":
       return giveOrder(options, effect, signal, operationId);
     case "moments":
-      return await within(
-        { clock, signal },
-        MOMENTS_LIMIT_MS,
-        "reading the moments",
-        async (limited) => ({
-          received: await readMoments(nodes, effect.nodeId, limited.signal),
-        }),
-      );
+      return askForMoments(options, effect, signal);
     case "room":
       return { room: (await rooms.read(effect, signal))?.Volumes };
     case "size":
@@ -105,6 +98,16 @@ export async function carryOut(
       await storage.forget(job, effect.ids);
       return {};
   }
+}
+
+function askForMoments(
+  { clock, nodes }: EffectOptions,
+  { nodeId }: Extract<Effect, { kind: "moments" }>,
+  signal: AbortSignal,
+): Promise<Answer> {
+  return within({ clock, signal }, MOMENTS_LIMIT_MS, "reading the moments", async (limited) => ({
+    received: await readMoments(nodes, nodeId, limited.signal),
+  }));
 }
 
 async function giveOrder(
