@@ -156,6 +156,8 @@ const ADDED: Readonly<Record<string, string>> = {
   "NodeDescription.DirectoryUses": "ours: the slots that have used directories of the host",
   "NodeDescription.NetworkMounts": "ours: the network file systems of the host",
   "NodeDescription.AnonymousVolumes": "ours: the anonymous volumes that outlast their tasks",
+  "NodeDescription.Pool": "ours: whether the host can keep volumes with a standby",
+  "NodeDescription.Replications": "ours: the state of each standby, and the snapshots of the host",
   "NodeDescription.Network": "ours: host routes and the address for overlay traffic",
   "NodeDescription.Release": "ours: the release of Skep and the state format that it reads",
   "ManagerStatus.Locked": "ours: skep node ls shows which managers wait for skep swarm unlock",
