@@ -7,6 +7,7 @@ import {
   FIRST_DISTRIBUTED_SEED,
   FIRST_DRAIN_SEED,
   FIRST_ROTATION_SEED,
+  FIRST_STANDBY_SEED,
 } from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_ENCRYPTION_SEED } from "./whole/encryption.js";
@@ -78,6 +79,7 @@ export const VOLUME_SEEDS: SuiteSeeds = {
     4,
     5,
     36,
+    ...seedRange(FIRST_STANDBY_SEED, 4),
     FIRST_DIRECTORY_SEED,
     FIRST_ROTATION_SEED,
     FIRST_DRAIN_SEED,
@@ -86,6 +88,7 @@ export const VOLUME_SEEDS: SuiteSeeds = {
   release: [
     ...seedRange(1, 50),
     ...seedRange(FIRST_MINIMUM_SEED, 8),
+    ...seedRange(FIRST_STANDBY_SEED, 24),
     ...seedRange(FIRST_DIRECTORY_SEED, 8),
     ...seedRange(FIRST_ROTATION_SEED, 6),
     ...seedRange(FIRST_DRAIN_SEED, 8),

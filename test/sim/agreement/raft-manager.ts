@@ -90,6 +90,10 @@ export class RaftManager implements ConsensusMember {
     this.#disk = cut === undefined ? this.#disk.kill() : this.#disk.cutPower(cut);
   }
 
+  async catchUp(): Promise<void> {
+    await this.#present!.member!.readIndex(new AbortController().signal);
+  }
+
   #opened(running: RaftProcess, member: RaftMember): void {
     const { life, store } = running;
     running.member = member;

@@ -24,6 +24,8 @@ export interface ConsensusMember {
   start(life: ManagerProcess): void;
   /** @param cut undefined if only the process died, not its host */
   stop(cut: PowerCut | undefined): void;
+  /** A linearizable read of the running process. */
+  catchUp(): Promise<void>;
 }
 
 export interface Consensus {

@@ -279,7 +279,7 @@ function cutLinks(
   return cut(links);
 }
 
-function cut(links: readonly Link[]): Repair {
+export function cut(links: readonly Link[]): Repair {
   const open = links.filter(({ state }) => state === "open");
   for (const link of open) link.state = "cut";
   return () => {

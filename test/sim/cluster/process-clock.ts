@@ -17,6 +17,7 @@ export class ProcessClock implements Clock {
   readonly #random: Random;
   readonly #due: (() => void)[] = [];
   readonly #arrived: (() => void)[] = [];
+  readonly #mourners = new Set<() => void>();
 
   constructor(world: Clock, random: Random) {
     this.#world = world;
@@ -56,6 +57,11 @@ export class ProcessClock implements Clock {
     return sleepOn(this, delayMs, signal);
   }
 
+  /** Like `sleep`, for work that nothing aborts. */
+  wait(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.after(delayMs, resolve));
+  }
+
   /** Delivers something from outside: a message, or the result of a disk or engine operation. */
   enter(callback: () => void): void {
     if (this.#state === "dead") return;
@@ -84,6 +90,14 @@ export class ProcessClock implements Clock {
 
   kill(): void {
     this.#state = "dead";
+    for (const mourn of this.#mourners) mourn();
+    this.#mourners.clear();
+  }
+
+  /** @returns a function that removes the callback */
+  onDeath(callback: () => void): () => void {
+    this.#mourners.add(callback);
+    return () => void this.#mourners.delete(callback);
   }
 
   /** Runs the delayed callbacks one by one, each including its microtasks. */

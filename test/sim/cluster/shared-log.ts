@@ -7,6 +7,7 @@ import { startEpoch } from "../../../manager/consensus/membership/start-epoch.js
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
 import { createMemoryStore, type MemoryStore } from "../../../manager/store/memory-store.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
+import { NoLeaderError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Consensus, ConsensusMember, ConsensusOptions, ManagerProcess } from "./consensus.js";
 import { NORMAL_COMMIT_MS, QUICK_MS } from "./consensus.js";
@@ -44,6 +45,10 @@ export class SharedLog implements Consensus {
         this.#lives.set(name, life);
         life.onOpened(new ProcessStore(this.store, life.process, () => this.leader === name));
       },
+      catchUp: () =>
+        this.leader === name
+          ? Promise.resolve()
+          : Promise.reject(new NoLeaderError("another manager leads")),
       stop: () => {
         this.#lives.delete(name);
         if (this.leader !== name) return;

@@ -8,7 +8,7 @@ import type { Transaction } from "../../../manager/store/store-access.js";
 import { reportingBugs } from "../../../shared/errors/bugs.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
-import { silentLogger } from "../../../shared/ports/logger.js";
+import { type Logger, silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import type { AgentMessage } from "../../../shared/rpc/dispatcher-messages.js";
@@ -45,6 +45,8 @@ export class SimCluster {
   readonly clock = new ManualClock();
   readonly random: Random;
   readonly network: Network;
+  /** Adds the bugs that it is told of to `failures`. */
+  readonly logger: Logger;
   readonly consensus: Consensus;
   readonly managers: readonly SimManager[];
   readonly workers: readonly SimWorker[];
@@ -74,6 +76,7 @@ export class SimCluster {
     const names = Array.from({ length: options.managers }, (_, i) => `m${i + 1}`);
     const onFailed = (error: unknown): void => void this.failures.push(error);
     const logger = reportingBugs(silentLogger, onFailed);
+    this.logger = logger;
     const base = { network: this.network, managers: names, clock, logger };
     const own = this.random.fork("consensus");
     const { network } = this;

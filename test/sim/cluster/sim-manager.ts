@@ -64,6 +64,8 @@ function addressOf(host: string): string {
 
 export class SimManager implements Listener {
   readonly host: string;
+  /** The clock of the host, for its later processes. */
+  clock: Clock;
   lagMs = 0;
   /** When its state was recovered. */
   upSinceMs = 0;
@@ -80,6 +82,7 @@ export class SimManager implements Listener {
   constructor(options: SimManagerOptions) {
     this.#options = options;
     this.host = options.name;
+    this.clock = options.clock;
     options.network.listen(this);
   }
 
@@ -87,12 +90,21 @@ export class SimManager implements Listener {
     return this.#process;
   }
 
+  /** Whether its last process thinks so. */
+  get leads(): boolean {
+    return this.#leadership.kind === "leader";
+  }
+
+  catchUp(): Promise<void> {
+    return this.#options.consensus.catchUp();
+  }
+
   /** Starts serving requests; becomes leader when elected. */
   start(): void {
     if (this.#process !== undefined) return;
-    const { clock, consensus } = this.#options;
+    const { consensus } = this.#options;
     const random = this.#options.random.fork(`life ${++this.#lives}`);
-    const process = new ProcessClock(clock, random.fork("lag"));
+    const process = new ProcessClock(this.clock, random.fork("lag"));
     process.lagMs = this.lagMs;
     this.#process = process;
     this.#leadership = { kind: "follower", term: 0 };

@@ -14,6 +14,7 @@ import { CLUSTER_PORT } from "../../../shared/rpc/host-port.js";
 import { Agent, type AgentOptions } from "../../../worker/agent/agent.js";
 import { NodeRemovedError } from "../../../worker/agent/agent-errors.js";
 import type { SessionState } from "../../../worker/agent/manager-sessions.js";
+import type { Engine } from "../../../worker/engine/engine.js";
 import type { Caddy } from "../../../worker/routes/caddy.js";
 import { RequestDrain } from "../../../worker/routes/request-drain.js";
 import { SimulatedEngine } from "../simulated-engine.js";
@@ -64,9 +65,10 @@ export class SimWorker {
   /** Only simulations of encryption need the state of the kernel. */
   kernel: SimKernel | undefined;
   /** Called at each start of the process. */
-  volumeOptions: (
-    process: ProcessClock,
-  ) => Pick<AgentOptions, "directories" | "holds" | "pool" | "release" | "volumes"> = () => ({});
+  volumeOptions: (process: ProcessClock, engine: Engine) => Partial<AgentOptions> = () => ({});
+  onPowerCut: () => void = () => undefined;
+  /** The clock of the host, for its later processes. */
+  clock: Clock;
   #hasJoined: boolean;
   #agent: Agent | undefined;
   #lives = 0;
@@ -77,6 +79,7 @@ export class SimWorker {
     const { name, clock, random } = options;
     this.#options = options;
     this.name = name;
+    this.clock = clock;
     this.#hasJoined = options.joins === "at once";
     this.nodeId = name as NodeId;
     this.disk = new AgentDisk(clock);
@@ -88,11 +91,16 @@ export class SimWorker {
     return this.#process;
   }
 
+  /** That of the last process. */
+  get agent(): Agent | undefined {
+    return this.#agent;
+  }
+
   start(): void {
     if (this.#process !== undefined || this.hasLeft || !this.#hasJoined) return;
-    const { clock, random, logger, managers, name, network, onFailed, probe } = this.#options;
+    const { random, logger, managers, name, network, onFailed, probe } = this.#options;
     const life = random.fork(`life ${++this.#lives}`);
-    const process = new ProcessClock(clock, life.fork("lag"));
+    const process = new ProcessClock(this.clock, life.fork("lag"));
     process.lagMs = this.lagMs;
     this.#process = process;
     this.#stop = new AbortController();
@@ -105,8 +113,9 @@ export class SimWorker {
     });
     drain.run(this.#stop.signal).catch(onFailed);
     this.kernel?.start(process, logger, this.#stop.signal).catch(onFailed);
+    const engine = new ProcessEngine(this.engine, process);
     const agent = new Agent({
-      engine: new ProcessEngine(this.engine, process),
+      engine,
       managers,
       connect: (address) => network.connect(name, process, address),
       checkReachable: (address, signal) => network.reach(name, process, address, signal),
@@ -122,7 +131,7 @@ export class SimWorker {
         },
       },
       ...(probe && { witness: { port: CLUSTER_PORT, probe: (asked) => probe(this, asked) } }),
-      ...this.volumeOptions(process),
+      ...this.volumeOptions(process, engine),
       storage: this.disk.openFor(process),
       clock: process,
       random: life,

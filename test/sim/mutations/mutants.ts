@@ -8,6 +8,7 @@ import { DEPLOYMENT_MUTANTS } from "./deployment-mutants.js";
 import { DISK_MUTANTS } from "./disk-mutants.js";
 import { DRIVER_MUTANTS } from "./driver-mutants.js";
 import { ELECTION_MUTANTS } from "./election-mutants.js";
+import { FENCE_MUTANTS } from "./fence-mutants.js";
 import { IMAGE_MUTANTS } from "./image-mutants.js";
 import { MANAGERS_MUTANTS } from "./managers-mutants.js";
 import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SUCCESSOR_MUTANTS,
   ...OPERATION_MUTANTS,
   ...VOLUME_MUTANTS,
+  ...FENCE_MUTANTS,
   ...ANONYMOUS_VOLUME_MUTANTS,
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,

@@ -1,6 +1,7 @@
 /** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
 import { Readable } from "node:stream";
 
+import { planNetwork } from "../../../manager/api/networks/core/network-changes.js";
 import {
   planServiceCreate,
   splitSpec,
@@ -26,10 +27,15 @@ import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
-import { CLUSTER_BACKUP, RESTORED_COPY_LABEL } from "../../../shared/model/backup.js";
-import { newId, type NodeId, type ServiceId } from "../../../shared/model/ids.js";
+import {
+  CLUSTER_BACKUP,
+  isBackupHelper,
+  RESTORED_COPY_LABEL,
+} from "../../../shared/model/backup.js";
+import { type NetworkId, newId, type NodeId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability } from "../../../shared/model/node.js";
 import { replicaCount, withReplicas } from "../../../shared/model/scaling.js";
+import { asksForStandby } from "../../../shared/model/standby/standby-policy.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SharedLog } from "../cluster/shared-log.js";
@@ -38,6 +44,7 @@ import { EDITS } from "../whole/specs.js";
 import { become, update } from "../whole/user-requests.js";
 import { FIRST_NODE_KEY } from "./sim-storage.js";
 import type { VolumeHost } from "./volume-host.js";
+import { NETWORK, withStandbys } from "./workloads.js";
 import type { World } from "./world.js";
 
 const ANSWER_MS = 10_000;
@@ -88,6 +95,22 @@ export class Administrator {
           atMs,
         }),
       ),
+    );
+  }
+
+  async createNetwork(): Promise<void> {
+    await this.#change("network create", ({ atMs, view }) => [
+      planNetwork(view, NETWORK as NetworkId, atMs, { Name: NETWORK, Driver: "overlay" }, []),
+    ]);
+  }
+
+  /** Turns the line `x-standby` of all services on or off. */
+  async setStandbys(isOn: boolean): Promise<void> {
+    await this.#change(`x-standby: ${isOn}`, ({ atMs, view }) =>
+      view
+        .services()
+        .filter(({ frame }) => !isBackupHelper(frame) && asksForStandby(frame.Labels) !== isOn)
+        .map((service) => update(view, service, (spec) => withStandbys(spec, isOn), atMs)),
     );
   }
 

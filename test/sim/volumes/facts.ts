@@ -39,6 +39,7 @@ export interface Container {
   readonly isJob: boolean;
   readonly isReader: boolean;
   readonly copies: readonly Copy[];
+  readonly macs: readonly string[];
 }
 
 export interface Backup {
@@ -81,6 +82,9 @@ export interface Happenings {
   joined: [];
   nodeRemoved: [Node];
   stateRestored: [];
+  /** The renewer of this host has read a grant. */
+  granted: [host: string];
+  gatesChanged: [];
   tick: [];
   /** The faults are over, and the cluster has converged. */
   settled: [];

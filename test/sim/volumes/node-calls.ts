@@ -40,7 +40,6 @@ export const GOOD_CONDITIONS: Readonly<CallConditions> = {
 const LATENCY_MS = 100;
 /** A node notices within this time that a call has broken. */
 const NOTICE_MS = 500;
-const NEVER = new AbortController().signal;
 
 export class NodeCalls {
   readonly #context: CallContext;
@@ -118,7 +117,7 @@ export class NodeCalls {
       for (let leftMs = ms; leftMs > 0; leftMs -= NOTICE_MS) {
         if (signal.aborted || ![...processes.keys()].every((host) => this.#reaches(host)))
           throw new UnavailableError("the connection has closed");
-        await cluster.clock.sleep(Math.min(leftMs, NOTICE_MS), NEVER);
+        await cluster.clock.sleep(Math.min(leftMs, NOTICE_MS), new AbortController().signal);
         if ([...processes].some(([{ worker }, process]) => worker.process !== process))
           throw new UnavailableError("the node's daemon has ended");
       }

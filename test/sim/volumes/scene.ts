@@ -18,7 +18,7 @@ import { checkRetention } from "./checks/retention-check.js";
 import { StopCheck } from "./checks/stop-check.js";
 import { checkVerifications } from "./checks/verification-check.js";
 import { checkWrites } from "./checks/writes-check.js";
-import { startPools } from "./sim-pools.js";
+import type { VolumeHost } from "./volume-host.js";
 import { type WorkloadName, workloadNameOf, workloadOf, WORKLOADS } from "./workloads.js";
 import type { World } from "./world.js";
 
@@ -34,7 +34,12 @@ const CONVERGENCE_MS = 200_000;
 const RECONNECT_MS = 5_000;
 const POLL_MS = 1_000;
 
-export async function openScene(world: World, workloads: readonly WorkloadName[]): Promise<Scene> {
+/** @param spared hosts that get no task of the deployment */
+export async function openScene(
+  world: World,
+  workloads: readonly WorkloadName[],
+  spared: readonly VolumeHost[] = [],
+): Promise<Scene> {
   const current = new CurrentCopies(world);
   checkWrites(world);
   checkDirectories(world);
@@ -52,12 +57,13 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
   new StopCheck(world);
   const needingUser = workloadsNeedingUser(world);
   const user = new Administrator(world);
-  if (workloads.some((name) => workloadOf(name).hasStandby))
-    startPools(world.cluster, world.hosts, world.grantors);
   await world.cluster.start();
   await user.setUpRepository();
+  if (workloads.some((name) => workloadOf(name).hasStandby)) await user.createNetwork();
+  for (const host of spared) await user.setAvailability(host, "pause");
   await user.deploy(workloads.flatMap((name) => WORKLOADS[name].services));
   await world.advance(6_000);
+  for (const host of spared) await user.setAvailability(host, "active");
   return { world, user, current, needingUser };
 }
 

@@ -13,7 +13,6 @@ import type {
 } from "../../../shared/model/volumes/volume-orders.js";
 import type { Copy } from "./facts.js";
 import type { Call, NodeCalls } from "./node-calls.js";
-import { poolsOf } from "./sim-pools.js";
 import type { VolumeHost } from "./volume-host.js";
 
 /** The node's description shows the result of an order after its answer has arrived. */
@@ -28,7 +27,7 @@ export function simulatedNodeVolumes(calls: NodeCalls): NodeVolumes {
       const moments = await calls.run(nodeId, JSON.stringify(order), signal, async (call) => {
         const { worker } = call.host;
         try {
-          return await carryOut(call, order, signal);
+          return await carryOut(call, order);
         } finally {
           worker.process?.after(REPORT_MS, () => worker.hostChanged());
         }
@@ -39,11 +38,7 @@ export function simulatedNodeVolumes(calls: NodeCalls): NodeVolumes {
   };
 }
 
-async function carryOut(
-  call: Call,
-  order: NodeOrder,
-  signal: AbortSignal,
-): Promise<NodeMoments | undefined> {
+async function carryOut(call: Call, order: NodeOrder): Promise<NodeMoments | undefined> {
   switch (order.kind) {
     case "create":
       provide(call.host, order.copy, order.labels).isPooled = order.isPooled === true;
@@ -66,49 +61,55 @@ async function carryOut(
     case "round":
     case "snapshot":
     case "take-over":
-      return await inPool(call, order, signal);
+      return await inPool(call, order);
   }
   return undefined;
 }
 
-async function inPool(
-  call: Call,
-  order: StandbyOrder,
-  signal: AbortSignal,
-): Promise<NodeMoments | undefined> {
+async function inPool(call: Call, order: StandbyOrder): Promise<NodeMoments | undefined> {
   const { host } = call;
-  const { nodeId } = host.worker;
-  const pools = poolsOf(host);
+  const { standby } = host;
+  if (standby === undefined) throw new FailedPreconditionError("this host has no pool");
   const clone = (name: CopyName, { content, labels }: Pick<Copy, "content" | "labels">): void => {
     if (host.find(name.name)?.id !== name.id)
       Object.assign(provide(host, name, labels), { content, isPooled: true });
   };
   switch (order.kind) {
+    case "drop-snapshots":
     case "moments":
-      return pools.moments(nodeId);
-    case "take-over":
-      return await pools.takeOver(nodeId, order, signal);
     case "round":
-      await call.transfer();
-      if (order.holdId !== undefined) checkHeld(host, order.holdId, order.keys);
-      return pools.round(nodeId, order);
+    case "take-over":
+      return await whileConnected(call, (signal) =>
+        standby.daemon.rounds.carryOut(order, () => undefined, signal),
+      );
     case "clone":
-      clone(order.copy, { content: pools.contentOf(nodeId, order.snapshot), labels: order.labels });
+      clone(order.copy, { content: standby.contentOf(order.snapshot), labels: order.labels });
       break;
     case "snapshot":
       for (const { from, to } of order.copies) clone(to, existing(host, from));
-      break;
-    case "drop-snapshots":
-      pools.dropSnapshots(nodeId, order.key);
       break;
   }
   return undefined;
 }
 
-function checkHeld(host: VolumeHost, holdId: string, keys: readonly string[]): void {
-  host.holds.signalOf(holdId);
-  const names = keys.map((key) => key.split("@")[0]);
-  for (const copy of host.copies) if (names.includes(copy.name)) checkUnused(host, copy);
+/** The node aborts its work when it notices that the call has broken. */
+async function whileConnected<T>(
+  call: Call,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const ended = new AbortController();
+  const watch = async (): Promise<never> => {
+    for (;;) {
+      await call.wait(POLL_MS);
+      ended.signal.throwIfAborted();
+    }
+  };
+  const { process } = call.host.worker;
+  try {
+    return await Promise.race([work(ended.signal), watch()]);
+  } finally {
+    process?.enter(() => ended.abort(new UnavailableError("the connection has closed")));
+  }
 }
 
 async function copyContent(

@@ -4,6 +4,7 @@ import type { EventEmitter } from "node:events";
 import type { DirectoryUse, ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { newId, type TaskId } from "../../../shared/model/ids.js";
+import { macOf } from "../../../shared/model/mac-address.js";
 import {
   localVolumes,
   VOLUME_RESTORED_LABEL,
@@ -13,13 +14,12 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import type { TaskRun } from "../../../worker/engine/engine.js";
-import { AssignedPool } from "../../../worker/volumes/assigned-pool.js";
 import { VolumeHolds } from "../../../worker/volumes/volume-holds.js";
-import type { MemoryPools } from "../../standbys/memory-pools.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { DEFAULT_BEHAVIOUR } from "../container-behaviour.js";
 import type { EngineOperation } from "../simulated-engine.js";
 import type { Container, Content, Copy, Happenings } from "./facts.js";
+import type { StandbyHost } from "./standbys/standby-host.js";
 
 const STOP_MS_MAX = 1_500;
 const JOB_MS = 3_000;
@@ -36,10 +36,8 @@ export class VolumeHost {
   copies: readonly Copy[] = [];
   /** Those of the present process. */
   holds: VolumeHolds;
-  /** What the stored assignments say about the pool. */
-  readonly assigned = new AssignedPool();
-  /** Absent unless the simulation has called `startPools`. */
-  pools: MemoryPools<Content> | undefined;
+  /** Absent unless the simulation has called `givePools`. */
+  standby: StandbyHost | undefined;
   readonly #context: HostContext;
   readonly #runs = new Map<TaskId, TaskRun>();
   readonly #containers = new Map<TaskId, Container>();
@@ -52,7 +50,7 @@ export class VolumeHost {
     this.worker = worker;
     this.holds = new VolumeHolds(context);
     this.#context = context;
-    worker.volumeOptions = (clock) => {
+    worker.volumeOptions = (clock, ownEngine) => {
       this.holds = new VolumeHolds({ clock });
       return {
         directories: {
@@ -61,9 +59,9 @@ export class VolumeHost {
           resolve: (path) => Promise.resolve(path),
         },
         holds: this.holds,
-        pool: this.assigned,
         release: { StateFormat: STATE_FORMAT },
-        volumes: () => this.#report(),
+        volumes: () => this.report(),
+        ...this.standby?.start(clock, ownEngine),
       };
     };
     engine.description = { ...engine.description, Hostname: name };
@@ -157,6 +155,7 @@ export class VolumeHost {
     const copies = localVolumes(template)
       .map((source) => source.replace("{{.Task.Slot}}", String(run.slot)))
       .map((name) => this.find(name) ?? this.create(name, newId(this.#context.random), labels));
+    const task = this.worker.disk.assignments?.tasks.find(({ id }) => id === run.taskId);
     this.#containers.set(run.taskId, {
       taskId: run.taskId,
       host: this.name,
@@ -165,6 +164,7 @@ export class VolumeHost {
       isJob: isJob(run),
       isReader: mounts.every(({ ReadOnly }) => ReadOnly),
       copies,
+      macs: (task?.addresses ?? []).map(({ addresses }) => macOf(addresses)),
     });
     this.worker.hostChanged();
   }
@@ -178,7 +178,7 @@ export class VolumeHost {
     }
   }
 
-  #report(): ReportedVolumes {
+  report(): ReportedVolumes {
     const byName = <T>(valueOf: (copy: Copy) => T | undefined): Record<string, T> =>
       Object.fromEntries(
         this.copies.flatMap((copy) => {
@@ -195,7 +195,6 @@ export class VolumeHost {
         Options: {},
         ...(isPooled && { Pooled: true }),
       })),
-      ...this.pools?.describe(this.worker.nodeId),
     };
   }
 }

@@ -5,6 +5,7 @@ import type { RunReport } from "../operation-seeds.js";
 import { seedsByTier, VOLUME_SEEDS } from "../suite-seeds.js";
 import { testDeterminism, testSeeds } from "../test-seeds.js";
 import { replayOf, runSeed } from "./run-seed.js";
+import { FIRST_STANDBY_SEED } from "./workloads.js";
 
 const reports = new Map<number, RunReport>();
 
@@ -16,7 +17,10 @@ async function runOnce(seed: number): Promise<RunReport> {
 
 describe("simulated clusters with volumes", () => {
   testSeeds(byTier(seedsByTier(VOLUME_SEEDS)), { run: runOnce, replay: replayOf });
-  testDeterminism(byTier({ gate: [3], release: [3, 11, 66] }), { run: runSeed, replay: replayOf });
+  testDeterminism(byTier({ gate: [3], release: [3, 11, 66, FIRST_STANDBY_SEED + 2] }), {
+    run: runSeed,
+    replay: replayOf,
+  });
 
   test("complete every kind of operation", async () => {
     const kinds = new Set<string>();

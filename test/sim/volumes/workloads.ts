@@ -26,6 +26,12 @@ export const FIRST_ROTATION_SEED = 40_000;
 /** The seeds from here to those with rotations have the workloads with directories. */
 export const FIRST_DIRECTORY_SEED = 30_000;
 
+/** The seeds from here to those with directories have the workload with a standby. */
+export const FIRST_STANDBY_SEED = 20_000;
+
+/** The id and the name of the overlay network, which a service with a standby needs. */
+export const NETWORK = "overlay";
+export const STANDBY_MAX_AGE_MS = 30_000;
 export const STOP_LIMIT_MS = 12_000;
 export const RECOVER_AFTER_MS = 10_000;
 
@@ -119,7 +125,7 @@ export const WORKLOADS = {
   blog: {
     hasStandby: true,
     services: [
-      withStandby(service("blog", { "blog-uploads": STOPPED })),
+      withStandby(service("blog", { "blog-uploads": { ...LIVE, stop: `${STOP_LIMIT_MS}ms` } })),
       withStandby(service("blog-db", { "blog-rows": NONE })),
     ],
   },
@@ -177,16 +183,21 @@ function service(
 }
 
 /** It gets an image of its own, because the scheduler keeps the volumes of services with one image apart. */
-function withStandby(spec: ServiceSpec): ServiceSpec {
+/** Turns the line `x-standby` of a service's volumes on or off. */
+export function withStandbys(spec: ServiceSpec, isOn: boolean): ServiceSpec {
   const { Mounts = [] } = spec.TaskTemplate?.ContainerSpec ?? {};
-  const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec: { Image: spec.Name!, Mounts } };
-  const labels = Mounts.map(({ Source }) => [`skep.standby.${Source}.enabled`, "true"] as const);
-  const stack = { [STACK_LABEL]: workloadNameOf(spec.Name!) };
-  return {
-    ...spec,
-    TaskTemplate,
-    Labels: { ...spec.Labels, ...stack, ...Object.fromEntries(labels) },
-  };
+  const others = Object.entries(spec.Labels ?? {}).filter(([key]) => !key.includes(".standby."));
+  const own = Mounts.filter(() => isOn).flatMap(({ Source }) => [
+    [`skep.standby.${Source}.enabled`, "true"] as const,
+    [`skep.standby.${Source}.max_age`, `${STANDBY_MAX_AGE_MS}ms`] as const,
+  ]);
+  return { ...spec, Labels: Object.fromEntries([...others, ...own]) };
+}
+
+function withStandby(spec: ServiceSpec): ServiceSpec {
+  const Labels = { ...spec.Labels, [STACK_LABEL]: workloadNameOf(spec.Name!) };
+  const TaskTemplate = { ...spec.TaskTemplate, Networks: [{ Target: NETWORK }] };
+  return withStandbys({ ...spec, Labels, TaskTemplate }, true);
 }
 
 function withDirectory(spec: ServiceSpec, Source: string): ServiceSpec {

@@ -5,7 +5,7 @@
 import { EventEmitter } from "node:events";
 
 import { drainKeeper } from "../../../manager/features/drain/drains.js";
-import { grantorOfTerm } from "../../../manager/features/volumes/leases/leader-grantor.js";
+import { LeaderGrantor } from "../../../manager/features/volumes/leases/leader-grantor.js";
 import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
@@ -17,9 +17,9 @@ import {
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import { recordChange } from "../../../manager/store/records/core/read-records.js";
+import type { NodeId } from "../../../shared/model/ids.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
-import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 import { checkAllWrites } from "../../setup/check-writes.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";
@@ -41,7 +41,7 @@ const POLL_MS = 50;
 export function volumeLoops(
   context: CallContext & {
     readonly repository: SimRepository;
-    readonly grantors?: Map<string, LeaseGrantor>;
+    readonly grantors?: Map<string, LeaderGrantor>;
   },
   manager: string,
   term: Term,
@@ -50,15 +50,20 @@ export function volumeLoops(
   const calls = new NodeCalls(context, manager, own);
   const storage = new SimStorage(context.repository, calls, own);
   const rooms = simulatedRooms(calls, context.conditions, own);
-  const leases = grantorOfTerm(term);
-  context.grantors?.set(manager, leases);
+  const member = context.cluster.managers.find(({ host }) => host === manager)!;
+  const grantor = new LeaderGrantor({
+    ...term,
+    leads: () => member.leads,
+    catchUp: () => member.catchUp(),
+  });
+  context.grantors?.set(manager, grantor);
   return [
     volumeOperationKeeper({
       ...term,
       nodes: simulatedNodeVolumes(calls),
       rooms,
       storage,
-      leases,
+      leases: grantor.startTerm(),
     }),
     drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkAllWrites }),
   ];
@@ -79,7 +84,7 @@ export class World {
   };
   readonly conditions: CallConditions = { ...GOOD_CONDITIONS };
   /** The grantor of each manager's last term, by its host. */
-  readonly grantors = new Map<string, LeaseGrantor>();
+  readonly grantors = new Map<string, LeaderGrantor>();
   /** By the ids of their operations. */
   readonly requests = new Map<string, OperationRequest>();
   readonly ended: EndedOperation[] = [];
@@ -118,6 +123,10 @@ export class World {
 
   host(name: string): VolumeHost {
     return this.hosts.find((host) => host.name === name)!;
+  }
+
+  hostOf(nodeId: NodeId): VolumeHost {
+    return this.hosts.find(({ worker }) => worker.nodeId === nodeId)!;
   }
 
   report(property: string, detail: string): void {

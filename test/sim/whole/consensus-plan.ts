@@ -23,7 +23,7 @@ export function consensusPlanOf(seed: number): ConsensusPlan | undefined {
   return { managers: pick(random, MANAGERS), settings: settingsOf(random) };
 }
 
-function settingsOf(random: Random): RaftSettings {
+export function settingsOf(random: Random): RaftSettings {
   return {
     compaction: {
       snapshotInterval: pick(random, [15, 60, 300, 10_000]),

@@ -20,6 +20,7 @@ import type { SimulatedEngine } from "../simulated-engine.js";
 export function cutPower(worker: SimCluster["workers"][number]): () => void {
   worker.kill();
   worker.kernel?.losePower();
+  worker.onPowerCut();
   worker.engine.disconnect();
   for (const taskId of worker.engine.present()) worker.engine.end(taskId, 137);
   return () => {

@@ -25,9 +25,4 @@ export function checkRecoveries(world: World, current: CurrentCopies): void {
     }
   };
   world.events.on("began", check).on("committed", check);
-  world.events.on("committed", ({ parts }) => {
-    for (const { formerId = "", key, source } of parts)
-      if (source === "standby" && world.hosts[0]?.pools?.hasLease(formerId))
-        world.report("a standby starts after the lease has ended", `${key} still has its lease`);
-  });
 }
