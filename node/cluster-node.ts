@@ -310,7 +310,9 @@ export class ClusterNode {
           logger,
           signal,
         });
-    const following = [this.#role, this.#rootFollower, this.#peers].map((part) => part.run(signal));
+    const following = [this.#role, this.#rootFollower].map((part) => part.run(signal));
+    // A server needs the private key. Unlocking starts the node again.
+    if (!identity.isLocked) following.push(this.#peers.run(signal));
     const { listen } = this.#settings.addresses;
     const answering = answerProbes({ nodeId: identity.node.nodeId, listen, logger }, signal);
     const watching = watchAddresses(
