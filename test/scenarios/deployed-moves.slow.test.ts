@@ -62,6 +62,17 @@ test("a change of the constraint alone moves the volume", async () => {
   expect(project.takeEvents()).toEqual(["end db:1 on n1", "start db:1 on n2"]);
 });
 
+test.each(["failure_action: rollback", "failure_action: continue", "order: start-first"])(
+  "the volume follows its service with %s, and never has two writers",
+  async (keys) => {
+    await runOnN1();
+    const compose = db("db:2", "n2").replace("deploy: {", `deploy: { update_config: { ${keys} },`);
+    await project.shop.deployed(compose);
+    expect(project.takeEvents()).toEqual(["end db:1 on n1", "start db:2 on n2"]);
+    expect(await settledDisks()).toEqual(["n2 data=rows"]);
+  },
+);
+
 test("services that share the volume stop once, and start in their order", async () => {
   const worker = "depends_on: { db: { condition: service_healthy } }";
   const check = "healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }";

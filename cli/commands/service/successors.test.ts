@@ -36,11 +36,12 @@ async function refusedDeployment(compose: string, flags = ""): Promise<string> {
 }
 
 test.each(["failure_action: rollback", "failure_action: continue", "order: start-first"])(
-  "a deployment is refused if a successor cannot get to its volume, with %s",
+  "a deployment is refused if the successor's node cannot take its volume, with %s",
   async (keys) => {
+    // These nodes report no details of their volumes, like those of a release that cannot move one.
     await swarm.deploy(file(on("n1")));
     expect(await refusedDeployment(file(`${on("n2")}, update_config: { ${keys} }`))).toContain(
-      'a new task needs volume "shop_data" on n1, which has node.hostname n1, not n2: run `skep service update --constraint-rm node.hostname==n1 shop_db`, then `skep volume move --stop --to n2 shop_data`, and try again',
+      "taking the volume shop_data along would fail: no node can take the volume shop_data and its services: node n2 needs a newer release of Skep",
     );
   },
 );
