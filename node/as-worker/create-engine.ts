@@ -32,7 +32,7 @@ export interface HostEngine {
   /** Answers managers about containers of tasks. */
   readonly containerRequests: ContainerRequests;
   readonly engine: Engine & LogSource & UsageSource;
-  /** The confiner names the cgroup of all tasks, which builds and helpers join. */
+  /** The confiner names the cgroup of all tasks, which builds and the helpers of orders join. */
   readonly confiner?: Confiner | undefined;
   /** Where tasks and images are. */
   readonly dataFolders: () => readonly string[];
@@ -127,9 +127,10 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
 }
 
 function createPool(host: EngineHost, client: EngineClient, list: VolumeList): HostPool {
-  const { clock, confiner, dataDir, identity } = host;
+  const { clock, dataDir, identity } = host;
   return new HostPool({
-    engine: new VolumeEngine(client, identity.nodeId, { confiner }),
+    // The helper stays out of the cgroup of all tasks, which systemd stops before the last round of a shutdown.
+    engine: new VolumeEngine(client, identity.nodeId),
     list,
     dataDir,
     device: host.poolDevice,
