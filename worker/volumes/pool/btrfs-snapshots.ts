@@ -11,7 +11,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import { localCopies } from "../../engine/docker/volume-list.js";
 import { createPipes, endInput, type Pipes } from "../script-pipes.js";
 import type { VolumeEngine } from "../volume-engine.js";
-import { unchangedAt } from "./core/changes.js";
+import { isUnchanged } from "./core/changes.js";
 import { type PoolContent, snapshotDirectory, snapshotPath } from "./core/layout.js";
 import type { Freezer, FrozenCopy } from "./freezer.js";
 import { type AttachedPool, type PoolMount, readContent } from "./pool-mount.js";
@@ -54,13 +54,13 @@ export class BtrfsSnapshots implements Snapshots {
     wanted: readonly WantedSnapshot[],
     signal: AbortSignal,
   ): Promise<readonly SnapshotName[]> {
-    const take = (pool: AttachedPool): Promise<readonly string[]> =>
-      this.#takeChanged(pool, wanted, signal);
-    const taken = await this.#options.mount.useExisting(take, signal);
-    if (taken === undefined) throw new FailedPreconditionError("this host has no pool");
+    const take = (pool: AttachedPool): Promise<boolean> =>
+      this.#takeIfChanged(pool, wanted, signal);
+    const isNew = await this.#options.mount.useExisting(take, signal);
+    if (isNew === undefined) throw new FailedPreconditionError("this host has no pool");
     return wanted.map(({ key, newId, previousId = newId }) => ({
       key,
-      id: taken.includes(snapshotPath({ key, id: newId })) ? newId : previousId,
+      id: isNew ? newId : previousId,
     }));
   }
 
@@ -122,15 +122,15 @@ export class BtrfsSnapshots implements Snapshots {
     await this.#options.mount.useExisting(purge, signal);
   }
 
-  /** @returns the paths of the new snapshots */
-  async #takeChanged(
+  /** Takes a snapshot of every copy if one has changed. @returns whether it has */
+  async #takeIfChanged(
     pool: AttachedPool,
     wanted: readonly WantedSnapshot[],
     signal: AbortSignal,
-  ): Promise<readonly string[]> {
+  ): Promise<boolean> {
     const { clock, engine, freezer } = this.#options;
     const content = await abortable(readContent(pool, "scan"), signal);
-    if (wanted.every((one) => unchangedAt(content, one) !== undefined)) return [];
+    if (wanted.every((one) => isUnchanged(content, one))) return false;
     const local = await localCopies(engine.client, signal);
     const copies = wanted.map((one): FrozenCopy => {
       const { copyId, key, newId } = one;
@@ -144,13 +144,12 @@ export class BtrfsSnapshots implements Snapshots {
         copyId,
         volumes: local.filter(({ pooled }) => pooled?.copyId === copyId).map(({ Name }) => Name),
         target: snapshotPath({ key, id: newId }),
-        unchangedAt: unchangedAt(content, one),
       };
     });
     await this.#requireRoom(pool, copies, signal);
-    const taken = await freezer.snapshot(pool, copies, "ro", signal);
+    await freezer.snapshot(pool, copies, "ro", signal);
     for (const { copyId } of copies) this.#takenMs.set(copyId, clock.nowMs());
-    return taken;
+    return true;
   }
 
   async #requireRoom(

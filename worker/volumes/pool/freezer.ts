@@ -17,7 +17,7 @@ import { copyPath } from "../../engine/core/pooled-options.js";
 import type { FreezeRecord } from "./freeze-record.js";
 import type { AttachedPool } from "./pool-mount.js";
 
-/** A snapshot is one commit of the pool. A disk that needs longer gets a late standby, and no stalled application. */
+/** A snapshot is one commit of the pool. A disk that needs longer gets a late standby. */
 const FREEZE_LIMIT_MS = 3 * SECOND_MS;
 /** After this much longer, the helper's own watchdog has failed. */
 const HELPER_MARGIN_MS = SECOND_MS;
@@ -32,8 +32,6 @@ export interface FrozenCopy {
   readonly volumes: readonly string[];
   /** The path of the new subvolume, which must not exist. */
   readonly target: string;
-  /** It gets no snapshot if it still has this generation. */
-  readonly unchangedAt?: number | undefined;
 }
 
 interface FreezerOptions {
@@ -64,16 +62,16 @@ export class Freezer {
       .map(({ Id }) => Id);
   }
 
-  /** @returns the targets that it has created, all of one moment */
+  /** Creates the targets, all of one moment. */
   snapshot(
     pool: AttachedPool,
     copies: readonly FrozenCopy[],
     access: "ro" | "rw",
     signal: AbortSignal,
-  ): Promise<readonly string[]> {
+  ): Promise<void> {
     return this.#freezes.run(async () => {
       for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-        const taken = await this.#attempt(pool, copies, access, signal).catch(
+        const isSound = await this.#attempt(pool, copies, access, signal).catch(
           async (error: unknown) => {
             await this.#purge(pool, copies).catch((cause: unknown) =>
               this.#options.logger.debug({ error: cause }, "failed to remove unfinished snapshots"),
@@ -81,20 +79,20 @@ export class Freezer {
             throw error;
           },
         );
-        if (taken !== undefined) return taken;
+        if (isSound) return;
         await this.#purge(pool, copies);
       }
       throw new UnavailableError("failed to take a snapshot: its containers keep starting");
     }, signal);
   }
 
-  /** @returns undefined if a writer was not frozen */
+  /** @returns false if a writer was not frozen */
   async #attempt(
     pool: AttachedPool,
     copies: readonly FrozenCopy[],
     access: "ro" | "rw",
     signal: AbortSignal,
-  ): Promise<readonly string[] | undefined> {
+  ): Promise<boolean> {
     const volumes = copies.flatMap((copy) => copy.volumes);
     const frozen = new Map<string, string>();
     for (const id of await this.writers(volumes, signal)) {
@@ -105,9 +103,9 @@ export class Freezer {
           `failed to take a snapshot: container ${id.slice(0, 12)} has no cgroup with a freezer`,
         );
     }
-    const taken = await this.#take(pool, [...new Set(frozen.values())], copies, access);
+    await this.#take(pool, [...new Set(frozen.values())], copies, access);
     const writers = await this.writers(volumes, signal);
-    return writers.every((id) => frozen.has(id)) ? taken : undefined;
+    return writers.every((id) => frozen.has(id));
   }
 
   async #take(
@@ -115,16 +113,12 @@ export class Freezer {
     cgroups: readonly string[],
     copies: readonly FrozenCopy[],
     access: "ro" | "rw",
-  ): Promise<readonly string[]> {
+  ): Promise<void> {
     const { clock, logger, record } = this.#options;
     // Without a writer, nothing waits for a slow disk.
     const limitMs = cgroups.length > 0 ? FREEZE_LIMIT_MS : 20 * FREEZE_LIMIT_MS;
-    const triples = copies.flatMap((copy) => [
-      copyPath(copy.copyId),
-      copy.unchangedAt ?? 0,
-      copy.target,
-    ]);
-    const words = ["take", limitMs / SECOND_MS, access, ...cgroups, "--", ...triples];
+    const pairs = copies.flatMap((copy) => [copyPath(copy.copyId), copy.target]);
+    const words = ["take", limitMs / SECOND_MS, access, ...cgroups, "--", ...pairs];
     const thawed = new AbortController();
     const thaw = (): void => {
       thawed.abort(new UnavailableError("failed to take a snapshot: the pool's helper was late"));
@@ -137,10 +131,9 @@ export class Freezer {
     record.begin(cgroups);
     const timer = clock.after(limitMs + HELPER_MARGIN_MS, thaw);
     try {
-      const lines = await pool.run({ purpose: "take a snapshot", words });
+      await pool.run({ purpose: "take a snapshot", words });
       record.end();
       thawed.signal.throwIfAborted();
-      return copies.map(({ target }) => target).filter((target) => lines.includes(target));
     } catch (error) {
       // The command alone may have been killed.
       thaw();

@@ -266,13 +266,9 @@ end_freeze() {
   rm -f "$in_time" "$in_time.late"
 }
 
-generation_of() {
-  btrfs subvolume show "$1" | sed -n '/^[[:space:]]*Generation:/{s/[^0-9]//gp;q}'
-}
-
-# Arguments: the limit of the freeze in seconds, "ro" or "rw", the cgroups, "--", and three words for each
-# copy: its path, the generation up to which it counts as unchanged (0: it has changed), and the new path.
-# Prints the new paths that it has used.
+# Arguments: the limit of the freeze in seconds, "ro" or "rw", the cgroups, "--", and two words for each
+# copy: its path and the new path.
+# A snapshot writes only its own copy's data. A sync would keep the tasks frozen for that of the whole pool.
 do_take() {
   limit=$1
   flag=
@@ -285,20 +281,12 @@ do_take() {
   done
   shift
   freeze
-  is_synced=
   taken=
   while [ $# -gt 0 ]; do
-    if [ "$2" != 0 ] && [ -z "$is_synced" ]; then
-      sync -f $pool
-      is_synced=yes
-    fi
-    if [ "$2" = 0 ] || ! [ "$(generation_of "$1")" -le "$2" ]; then
-      [ -d "${3%/*}" ] || mkdir -p "${3%/*}"
-      btrfs subvolume snapshot $flag "$1" "$3" >/dev/null
-      taken="$taken $1"
-      echo "$3"
-    fi
-    shift 3
+    [ -d "${2%/*}" ] || mkdir -p "${2%/*}"
+    btrfs subvolume snapshot $flag "$1" "$2" >/dev/null
+    taken="$taken $1"
+    shift 2
   done
   require_time
   end_freeze

@@ -9,7 +9,7 @@ export interface WantedSnapshot {
   readonly copyId: string;
   /** The id that a new snapshot gets. */
   readonly newId: string;
-  /** An earlier snapshot of this copy. It is used again if the copy has not changed since. */
+  /** An earlier snapshot of this copy. It may be used again if the copy has not changed since, and is if no wanted copy has. */
   readonly previousId?: string;
 }
 

@@ -51,7 +51,7 @@ describeWithEngine("snapshots", (socket) => {
       expect(await host.inside(other, "ls")).toBe("changed");
     });
 
-    test("counts a write to a mapped file, and renews only the changed copy of a set", async () => {
+    test("counts a write to a mapped file, and then renews each copy of the set", async () => {
       await using host = new PoolHost(socket);
       const [mapped, idle] = [await host.create("truncate -s 4096 file"), await host.create()];
       const script = `import mmap, os, signal
@@ -77,7 +77,7 @@ while True: signal.pause()`;
         previousId: before[index]!.id,
       }));
       const after = await host.pool.snapshots.take(wanted, signal);
-      expect(after).toEqual([{ key: "a", id: "next" }, before[1]]);
+      expect(after).toEqual(before.map(({ key }) => ({ key, id: "next" })));
       expect(await host.inside(await host.clone(after[0]!), "od -An -N1 -tu1 file")).toContain("2");
     });
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 
-import { unchangedAt } from "./changes.js";
+import { isUnchanged } from "./changes.js";
 
 test.each([
-  ["no write has followed the snapshot", 7, "copy", "s1", 7],
-  ["a write has followed it", 8, "copy", "s1", undefined],
-  ["the snapshot is of another copy", 7, "other", "s1", undefined],
-  ["the snapshot is gone", 7, "copy", "s0", undefined],
+  ["no write has followed the snapshot", 7, "copy", "s1", true],
+  ["a write has followed it", 8, "copy", "s1", false],
+  ["the snapshot is of another copy", 7, "other", "s1", false],
+  ["the snapshot is gone", 7, "copy", "s0", false],
 ])("a copy where %s", (_name, generation, parentUuid, previousId, expected) => {
   const copy = { uuid: "copy", parentUuid: "-", generation, createdGeneration: 1 };
   // A clone of a snapshot raises the snapshot's own generation.
@@ -19,5 +19,5 @@ test.each([
     createdGeneration: 7,
   };
   const content = { copies: new Map([["c1", copy]]), snapshots: [snapshot] };
-  expect(unchangedAt(content, { key: "k", copyId: "c1", previousId })).toBe(expected);
+  expect(isUnchanged(content, { key: "k", copyId: "c1", previousId })).toBe(expected);
 });

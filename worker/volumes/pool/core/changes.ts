@@ -1,17 +1,14 @@
 /** Finds out from the generations of btrfs whether a copy has changed since a snapshot. */
 import type { PoolContent } from "./layout.js";
 
-/**
- * A snapshot ends its transaction, so each later write gives the copy a higher generation.
- * @returns the generation of the snapshot if the copy still equals it, and otherwise undefined
- */
-export function unchangedAt(
+/** A snapshot ends its transaction, so each later write gives the copy a higher generation. */
+export function isUnchanged(
   { copies, snapshots }: PoolContent,
   wanted: { readonly key: string; readonly copyId: string; readonly previousId?: string },
-): number | undefined {
+): boolean {
   const copy = copies.get(wanted.copyId);
   const previous = snapshots.find(({ id, key }) => key === wanted.key && id === wanted.previousId);
   // The generation of a received snapshot, or of another copy's, says nothing about this copy.
-  if (copy === undefined || previous?.parentUuid !== copy.uuid) return undefined;
-  return copy.generation <= previous.createdGeneration ? previous.createdGeneration : undefined;
+  if (copy === undefined || previous?.parentUuid !== copy.uuid) return false;
+  return copy.generation <= previous.createdGeneration;
 }
