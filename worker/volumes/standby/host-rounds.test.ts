@@ -129,9 +129,9 @@ test("a moment that cannot be stored does not count, keeps the one before, and i
   expect(a.pool.snapshots.length).toBeLessThanOrEqual(3);
   for (const host of [a, b]) expect(host.rounds.reports?.["db"]?.Error).toMatch("no space left");
   expect(b.rounds.reports?.["db"]?.LateSince).toBe("2026-01-01T00:00:00.000Z");
-  expect(a.rounds.figures.failedRounds).toBe(12);
+  expect(a.rounds.figures.failedRounds).toBe(9);
   b.pool.onStep = () => undefined;
-  await clock.advance(4_000);
+  await clock.advance(6_000);
   expect(a.rounds.reports?.["db"]).toEqual({ HasSnapshots: true });
   expect(Object.keys(b.rounds.reports?.["db"] ?? {})).toEqual(["HasSnapshots", "Received"]);
 });
@@ -231,7 +231,7 @@ test("only an unusable parent causes a transfer of all content", async () => {
   expect(a.rounds.figures.sentBytes).toBeLessThan(1.1 * LARGE.length);
   b.pool.onStep = () => undefined;
   for (const { id } of b.pool.snapshots) b.pool.unusableParents.add(id);
-  await clock.advance(2_000);
+  await clock.advance(10_000);
   expect(b.received["db"]).toBe(`1${LARGE}2`);
 });
 

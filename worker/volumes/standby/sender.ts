@@ -31,6 +31,12 @@ import type { SnapshotCatalog } from "./snapshot-catalog.js";
 
 /** A lost host costs the writes of this time, and of the time that a round takes. */
 export const ROUND_PERIOD_MS = 2 * SECOND_MS;
+/** After a freeze, the tasks run for this many times as long, unless an order waits. */
+const REST_FACTOR = 3;
+/** A freeze lasts at most 3 s. The remainder of a slower snapshot has stopped no task. */
+const LONGEST_REST_MS = REST_FACTOR * 3 * SECOND_MS;
+/** The period while rounds keep failing after their freeze. Those that fail before it cost nothing. */
+const FAILING_PERIOD_MS = 10 * SECOND_MS;
 /** Each transfer has a process on both hosts. */
 const TRANSFERS_PER_ROUND = 4;
 /** The receiver syncs a file, and its disk may be busy. */
@@ -73,6 +79,8 @@ export class Sender {
   #replication: Replication;
   #isDue = false;
   #hasEnded = false;
+  /** When the tasks have rested from the freeze of this round. Undefined until it has come that far. */
+  #restedMs: number | undefined;
   #failures: FailureStreak | undefined;
 
   constructor(replication: Replication, options: SenderOptions) {
@@ -127,14 +135,15 @@ export class Sender {
     const { clock, link } = this.#options;
     await this.#awaitFence(signal);
     while (!signal.aborted) {
-      const dueMs = clock.nowMs() + ROUND_PERIOD_MS;
+      const beganMs = clock.nowMs();
       const waiters = [...this.#waiters];
       this.#isDue = false;
+      this.#restedMs = undefined;
       await this.#round(waiters, signal).then(
         () => this.#succeeded(),
         (error: unknown) => this.#failed(error, waiters, signal),
       );
-      await this.#pauseUntil(dueMs, signal);
+      await this.#pauseUntil(this.#nextRoundMs(beganMs), signal);
     }
     this.#hasEnded = true;
     for (const waiter of this.#waiters) waiter.reject(endedError());
@@ -188,12 +197,16 @@ export class Sender {
     signal: AbortSignal,
     commit: (volumes: readonly MomentVolume[]) => Promise<{ readonly ageMs: number }>,
   ): Promise<ReceivedMoment> {
-    const { catalog } = this.#options;
+    const { catalog, clock } = this.#options;
     // After a power cut, only the receiver's answer says which snapshots must stay for it.
     this.#noteShared(joined.flatMap((volume) => catalog.newestOf(volume) ?? []));
     using pins = catalog.pin();
     try {
-      const taken = await catalog.take(joined, pins, signal);
+      const beganMs = clock.nowMs();
+      const taken = await catalog.take(joined, pins, signal).finally(() => {
+        const nowMs = clock.nowMs();
+        this.#restedMs = nowMs + Math.min(REST_FACTOR * (nowMs - beganMs), LONGEST_REST_MS);
+      });
       const limiter = new Limiter(TRANSFERS_PER_ROUND);
       const sends = taken.map(
         ({ copy, id }) =>
@@ -264,6 +277,12 @@ export class Sender {
   #hurry(): void {
     this.#isDue = true;
     this.#wakeup.wake();
+  }
+
+  #nextRoundMs(beganMs: number): number {
+    if (this.#restedMs === undefined) return beganMs + ROUND_PERIOD_MS;
+    const periodMs = this.#failures?.report === undefined ? ROUND_PERIOD_MS : FAILING_PERIOD_MS;
+    return Math.max(beganMs + periodMs, this.#restedMs);
   }
 
   async #pauseUntil(dueMs: number, signal: AbortSignal): Promise<void> {
