@@ -67,8 +67,13 @@ format_if_blank() {
   sync "$directory"
 }
 
+# The mount's source will not do. Older kernels change it to the link that the engine has mounted last.
 mounted_device() {
-  findmnt --noheadings --nofsroot --output SOURCE $pool
+  if [ -n "$disk" ]; then
+    readlink -f "$disk"
+  else
+    losetup --noheadings --raw --output NAME --associated "$file" | head -n 1
+  fi
 }
 
 # Makes the file system as large as its file or disk.
