@@ -62,8 +62,9 @@ export class LeaseRenewer {
   #lastTicket: number;
   /** The leases for which the last round has asked. */
   #asked: ReadonlySet<string> = new Set();
-  /** Undefined unless the last write has succeeded. */
+  /** Undefined if the last write has failed, or while one of another plan runs. */
   #written: { readonly plan: string; readonly granted: readonly string[] } | undefined;
+  #writingSinceMs: number | undefined;
   /** When each lease was last granted or first wanted, and whether its end was logged. */
   readonly #seen = new Map<string, { readonly atMs: number; hasEnded: boolean }>();
 
@@ -79,16 +80,20 @@ export class LeaseRenewer {
   }
 
   /**
-   * Resolves once the kernel has the plan's gates.
+   * Resolves once the kernel has the plan's gates. `skepd` kills a renewer that answers late, so an unchanged plan
+   * waits only for a write that has outlasted a lease.
    * @returns the ids of the leases that have had a grant
    */
   async apply(plan: RenewalPlan): Promise<readonly string[]> {
+    const text = JSON.stringify(plan);
+    const isSame = text === JSON.stringify(this.#plan);
     this.#plan = plan;
     for (const leases of [this.#tickets, this.#seen])
       for (const leaseId of leases.keys()) if (!this.#isWanted(leaseId)) leases.delete(leaseId);
     if (this.#hasNewLease()) this.#newLeases.wake();
+    if (isSame && this.#written?.plan === text && !this.#isStuck()) return this.#written.granted;
     return await this.#writes.run(async () =>
-      this.#written?.plan === JSON.stringify(plan) ? this.#written.granted : await this.#write(),
+      this.#written?.plan === text ? this.#written.granted : await this.#write(),
     );
   }
 
@@ -184,10 +189,25 @@ export class LeaseRenewer {
   async #write(newTicket?: number): Promise<readonly string[]> {
     const plan = this.#plan as RenewalPlan;
     const granted = [...this.#tickets.keys()];
-    this.#written = undefined;
-    await this.#options.kernel.write(gatesOf(plan, this.#tickets), newTicket);
-    this.#written = { plan: JSON.stringify(plan), granted };
+    const { clock, kernel } = this.#options;
+    const text = JSON.stringify(plan);
+    if (this.#written?.plan !== text) this.#written = undefined;
+    this.#writingSinceMs = clock.nowMs();
+    try {
+      await kernel.write(gatesOf(plan, this.#tickets), newTicket);
+    } catch (error) {
+      this.#written = undefined;
+      throw error;
+    } finally {
+      this.#writingSinceMs = undefined;
+    }
+    this.#written = { plan: text, granted };
     return granted;
+  }
+
+  #isStuck(): boolean {
+    const nowMs = this.#options.clock.nowMs();
+    return nowMs - (this.#writingSinceMs ?? nowMs) >= COPY_LEASE.durationMs;
   }
 
   #logEnds(leases: readonly Lease[]): void {
