@@ -4,6 +4,7 @@
  * Invariants:
  * - A snapshot stays while the ledger needs it, while it is pinned, and while it is the newest of its volume.
  * - A snapshot whose removal has begun is no longer listed, so no round chooses it as a parent.
+ * - A snapshot that is being received is not listed, because the pool shows it before its name is durable.
  * - Only the volumes that `prune` names lose snapshots. After a power cut the ledger of a primary is behind, and
  *   does not know which snapshots the standby has.
  */
@@ -36,15 +37,20 @@ interface SnapshotCatalogOptions {
 /** Snapshots that are in use. The owner adds to the list. */
 export type Pins = SnapshotName[] & Disposable;
 
+type Change = (snapshots: readonly SnapshotName[]) => readonly SnapshotName[];
+
 export class SnapshotCatalog {
   readonly #options: SnapshotCatalogOptions;
   readonly #pins = new Set<readonly SnapshotName[]>();
   readonly #removing = new Set<SnapshotName>();
+  readonly #arriving = new Set<SnapshotName>();
+  /** For each open question to the pool, the changes that its answer may lack. */
+  readonly #listings = new Set<Change[]>();
   /** By key, the snapshot that this process has taken or received last. */
   readonly #latest = new Map<string, { readonly id: string; readonly takenOf?: string }>();
   readonly #toPrune = new Set<string>();
   readonly #wakeup = new Wakeup();
-  /** The oldest is first. Each change replaces the array. */
+  /** The oldest is first. */
   #listed: readonly SnapshotName[] | undefined;
   #validUntilMs = -Infinity;
 
@@ -77,12 +83,11 @@ export class SnapshotCatalog {
   async refresh(signal: AbortSignal, need: "recent" | "exact" = "recent"): Promise<void> {
     const { clock, snapshots } = this.#options;
     if (need === "recent" && clock.nowMs() < this.#validUntilMs) return;
-    const before = this.#listed;
-    const removing = [...this.#removing];
-    const listed = await snapshots.list(signal);
-    // The answer may lack a change that was made meanwhile.
-    if (this.#listed !== before) return;
-    this.#listed = listed.filter((snapshot) => !includes(removing, snapshot));
+    const changes = [without([...this.#removing])];
+    this.#listings.add(changes);
+    const listed = await snapshots.list(signal).finally(() => this.#listings.delete(changes));
+    const unfinished = [...this.#arriving].filter((snapshot) => !this.has(snapshot));
+    this.#listed = changes.reduce((all, change) => change(all), without(unfinished)(listed));
     this.#validUntilMs = clock.nowMs() + LIST_VALID_MS;
   }
 
@@ -120,9 +125,14 @@ export class SnapshotCatalog {
   }
 
   async receive(snapshot: SnapshotName, from: Duplex, signal: AbortSignal): Promise<void> {
-    using _arriving = this.pin([snapshot]);
-    await this.#watched(this.#options.snapshots.receive(snapshot, from, signal));
-    this.#add(snapshot);
+    using _pinned = this.pin([snapshot]);
+    this.#arriving.add(snapshot);
+    try {
+      await this.#watched(this.#options.snapshots.receive(snapshot, from, signal));
+      this.#add(snapshot);
+    } finally {
+      this.#arriving.delete(snapshot);
+    }
   }
 
   /** Removes all snapshots of a volume, also its last one. */
@@ -159,7 +169,12 @@ export class SnapshotCatalog {
 
   #add(snapshot: SnapshotName, takenOf?: string): void {
     this.#latest.set(snapshot.key, { id: snapshot.id, ...(takenOf !== undefined && { takenOf }) });
-    if (!this.has(snapshot)) this.#listed = [...this.all, snapshot];
+    this.#change((all) => (includes(all, snapshot) ? all : [...all, snapshot]));
+  }
+
+  #change(change: Change): void {
+    this.#listed = change(this.all);
+    for (const changes of this.#listings) changes.push(change);
   }
 
   #unneeded(key: string): SnapshotName[] {
@@ -173,7 +188,7 @@ export class SnapshotCatalog {
   }
 
   async #remove(snapshots: readonly SnapshotName[], signal: AbortSignal): Promise<void> {
-    this.#listed = this.all.filter((snapshot) => !includes(snapshots, snapshot));
+    this.#change(without(snapshots));
     for (const snapshot of snapshots) this.#removing.add(snapshot);
     try {
       await this.#watched(this.#options.snapshots.remove(snapshots, signal));
@@ -191,6 +206,10 @@ export class SnapshotCatalog {
       throw error;
     }
   }
+}
+
+function without(gone: readonly SnapshotName[]): Change {
+  return (all) => all.filter((snapshot) => !includes(gone, snapshot));
 }
 
 function includes(snapshots: readonly SnapshotName[], { id, key }: SnapshotName): boolean {
