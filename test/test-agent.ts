@@ -36,9 +36,13 @@ export class TestAgent {
       readonly fence?: Fence;
       readonly address?: string;
       readonly logs?: "connect";
+      readonly description?: NodeDescription;
     } = {},
   ): void {
-    const description: NodeDescription = { Hostname: hello.hostname ?? "host" };
+    const description: NodeDescription = {
+      Hostname: hello.hostname ?? "host",
+      ...hello.description,
+    };
     const fence = hello.fence ?? LOWEST_FENCE;
     const engine = { kind: "answers" } as const;
     const { address, logs } = hello;

@@ -6,7 +6,7 @@ import type { Standby } from "../../shared/records/volume.js";
 import { DispatcherWorld } from "../../test/dispatcher-world.js";
 import { current, record } from "../../test/setup/volume-sketch.js";
 
-test("a standby gets its replication and its revocation, also from a new leader", async () => {
+test("a standby gets its replication and its revocation, also from a new leader, which knows its port", async () => {
   const world = await DispatcherWorld.start();
   onTestFinished(() => world.stop());
   const primaryId = await world.node();
@@ -21,7 +21,9 @@ test("a standby gets its replication and its revocation, also from a new leader"
     return put("volume", key, { ...facts, ...(standby && { standby }) });
   };
   const connect = async (nodeId: NodeId) => {
-    const agent = await world.session(nodeId);
+    const agent = world.agent(nodeId);
+    agent.hello({ description: { Pool: { Port: 2378 } } });
+    await world.advanceUntil(agent.next("welcome"));
     return async () => (await world.advanceUntil(agent.next("assignments"))).set.pool;
   };
   let nextPool = await connect(receiverId);
@@ -30,7 +32,7 @@ test("a standby gets its replication and its revocation, also from a new leader"
   const node = { id: receiverId, hostname: "host", copyId: "c", leaseId: "lease", sinceMs: 0 };
   await putVolume({ maxAgeMs: 60_000, stack: "shop", node });
   const volume = { key: "data", name: "data", copyId: "c", leaseId: "lease" };
-  const replication = { primaryId, receiverId, address: "127.0.0.1:2377", setName: "stack.shop" };
+  const replication = { primaryId, receiverId, address: "127.0.0.1:2378", setName: "stack.shop" };
   expect((await nextPool())?.replications).toEqual([{ ...replication, volumes: [volume] }]);
 
   const request = { operation: "restore", by: "recovery", volumes: ["data"], nodeId: receiverId };
@@ -41,6 +43,8 @@ test("a standby gets its replication and its revocation, also from a new leader"
 
   await world.endTerm();
   world.startTerm();
+  const ofPrimary = await connect(primaryId);
+  expect((await ofPrimary())?.replications).toEqual(revoked);
   nextPool = await connect(receiverId);
   expect((await nextPool())?.replications).toEqual(revoked);
   await putVolume();

@@ -1,6 +1,7 @@
 /** Creates the parts through which this host's volumes are copied, if its engine has volumes. */
 import type { PoolDescription } from "../../shared/docker-api/pool.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
+import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import type { Agent } from "../../worker/agent/agent.js";
 import { taskOf } from "../../worker/engine/docker/container-labels.js";
 import type { LogKeeper } from "../../worker/logs/log-keeper.js";
@@ -59,9 +60,13 @@ export function createVolumeServer(
 /** @param portProblem why other nodes cannot call this one, which then cannot receive rounds */
 export function describePool(
   pool: HostPool | undefined,
-  portProblem: string | undefined,
+  { peers, probePort }: Pick<WorkerOptions, "peers" | "probePort">,
 ): PoolDescription {
   if (pool === undefined)
     return { Unavailable: "the host runs its tasks as processes: install Docker" };
-  return { ...(portProblem !== undefined && { Unavailable: portProblem }), ...pool.description };
+  return {
+    ...(peers?.problem !== undefined && { Unavailable: peers.problem }),
+    ...(probePort !== CLUSTER_PORT && { Port: probePort }),
+    ...pool.description,
+  };
 }

@@ -333,7 +333,7 @@ export class Worker {
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),
       }),
-      describePool: () => this.#fence.describe(describePool(pool, options.peers?.problem)),
+      describePool: () => this.#fence.describe(describePool(pool, options)),
       replications: () => this.#volumes?.rounds.reports,
       protection: this.#protection,
       tls: () => identity.tls,

@@ -1,7 +1,7 @@
 /** What a node reports of its pool. These reports are stored, so they change only when a condition does. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, Flag, struct, Text, Timestamp } from "./schema.js";
+import { choice, Flag, struct, Text, Timestamp, Uint32 } from "./schema.js";
 
 export const PoolDescription = struct({
   /** Why the host cannot have a pool or a fence, with the remedy. Absent if it can. */
@@ -15,6 +15,8 @@ export const PoolDescription = struct({
   Room: choice("low", "full"),
   /** Why the pool cannot be used now. */
   Error: Text,
+  /** The port at which other nodes reach this one. Absent if it is 2377. */
+  Port: Uint32,
 });
 export type PoolDescription = Static<typeof PoolDescription>;
 

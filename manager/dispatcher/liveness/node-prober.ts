@@ -102,12 +102,12 @@ export class NodeProber {
     return verdict;
   }
 
-  /** Where other nodes reach the node. A worker that has not connected in this term is expected at the default port. */
+  /** Where other nodes reach the node. A worker that has not connected in this term is expected at the port that it has described. */
   locate(nodeId: NodeId): ProbedNode | undefined {
-    const { manager, status } = this.#options.store.committed.node(nodeId) ?? {};
+    const { description, manager, status } = this.#options.store.committed.node(nodeId) ?? {};
     if (manager?.address) return { nodeId, address: manager.address, role: "manager" };
     if (!status?.address) return undefined;
-    const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
+    const port = this.#ports.get(nodeId) ?? description?.Pool?.Port ?? CLUSTER_PORT;
     return { nodeId, address: formatHostPort({ host: status.address, port }), role: "worker" };
   }
 
