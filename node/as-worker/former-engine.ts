@@ -43,7 +43,8 @@ export class FormerEngine {
     try {
       const network = lock ? ({ kind: "available" } as const) : unavailable("not in use");
       const worker = new Worker({ ...this.#options, network, storage: this.#storage() });
-      await worker.leave("requested", signal);
+      // The fence stays, because it belongs to the worker of the new engine.
+      await worker.removeTasks("requested", signal);
     } catch (error) {
       // This includes a refusal, which must not stop the node, whose new engine works.
       const level = this.#hasFailed ? "debug" : "warn";

@@ -263,13 +263,21 @@ export class Worker {
     await this.#volumes?.rounds.beforeShutdown();
   }
 
+  /** Does what `removeTasks` does, and then ends the fence. */
+  async leave(manner: LeaveManner, signal: AbortSignal): Promise<void> {
+    await this.removeTasks(manner, signal);
+    await this.#fence.remove(signal).catch((error: unknown) => {
+      this.#logger.warn({ error }, "the fence could not be removed");
+    });
+  }
+
   /**
    * Disconnects users' containers, stops and removes all tasks, then removes the networks. Not
    * while `run` is active.
    * @param manner `forced`: continue even if tasks cannot be stopped.
    * @throws EngineUnavailableError the tasks cannot be stopped; the call can be repeated.
    */
-  async leave(manner: LeaveManner, signal: AbortSignal): Promise<void> {
+  async removeTasks(manner: LeaveManner, signal: AbortSignal): Promise<void> {
     this.#network?.clearDesired();
     try {
       await this.attachments?.disconnectAll(signal);
@@ -281,7 +289,6 @@ export class Worker {
     await this.#host.apiSocket?.remove();
     try {
       await this.#network?.removeAll();
-      await this.#fence.remove(signal);
     } catch (error) {
       // Leftovers are harmless, so a failure does not prevent leaving.
       this.#logger.warn({ error }, "some cluster networks could not be removed");
