@@ -43,6 +43,7 @@ export class FencedHost {
   volumes: ReportedVolumes | undefined;
   stored: FenceState | undefined;
   onStart: (taskId: TaskId) => void = () => undefined;
+  whyNoFence: string | undefined;
   fence!: HostFence;
   engine!: Engine;
   readonly #nodeId: NodeId;
@@ -66,7 +67,7 @@ export class FencedHost {
       userOf: (taskId, host) => volumeUserOf(this.tasks.get(taskId), host),
       managers: () => this.managers,
       volumes: () => this.volumes,
-      probe: () => Promise.resolve(undefined),
+      probe: () => Promise.resolve(this.whyNoFence),
       onChange: () => undefined,
       renewer: this.#renewer(),
       storage: {

@@ -193,3 +193,15 @@ test("closing cuts the tasks off at once, although the lease could be renewed", 
   expect(await passesFor(5_000)).toEqual([false]);
   expect(host.fence.isInForce(FIRST.id)).toBe(true);
 });
+
+test("a host whose probe has failed at its start can fence tasks once the cause has passed", async () => {
+  const { clock, host } = await setUp();
+  await host.stopDaemon();
+  host.whyNoFence = "nft is busy";
+  await host.startDaemon();
+  await clock.advance(90_000);
+  expect(host.fence.describe({})).toEqual({ Unavailable: "nft is busy" });
+  host.whyNoFence = undefined;
+  await clock.advance(60_000);
+  expect(host.fence.describe({})).toEqual({});
+});

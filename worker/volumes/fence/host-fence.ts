@@ -6,8 +6,9 @@
  * - A container on a leased copy starts only after the kernel has its gate.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { pause } from "../../../shared/async/signals.js";
 import { Wakeup } from "../../../shared/async/wakeup.js";
-import { SECOND_MS } from "../../../shared/core/time.js";
+import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { NodeDescription, ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
 import type { PoolDescription } from "../../../shared/docker-api/pool.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
@@ -60,7 +61,7 @@ export interface HostFenceOptions {
   readonly managers: () => readonly string[];
   /** Undefined until the engine has listed them. */
   readonly volumes: () => ReportedVolumes | undefined;
-  /** Tests the host once. It returns why the host cannot fence tasks, if so. */
+  /** Tests the host. It returns why the host cannot fence tasks, if so. */
   readonly probe: () => Promise<string | undefined>;
   /** Called when `describe` has another result. */
   readonly onChange: () => void;
@@ -72,6 +73,8 @@ export interface HostFenceOptions {
 
 /** Each pass also shows that the renewer lives, and gives it the present certificate and managers. */
 const PASS_PERIOD_MS = SECOND_MS;
+/** A probe that has failed is repeated, because its cause may pass. */
+const PROBE_PERIOD_MS = MINUTE_MS;
 
 export class HostFence implements Fence {
   readonly #options: HostFenceOptions;
@@ -109,12 +112,18 @@ export class HostFence implements Fence {
 
   /** Runs until `signal` aborts. The renewer goes on after that. */
   async run(signal: AbortSignal): Promise<void> {
-    await Promise.all([this.#keepUpToDate(signal), this.#probe()]);
+    await Promise.all([this.#keepUpToDate(signal), this.#probe(signal)]);
   }
 
-  async #probe(): Promise<void> {
-    this.#unavailableReason = await this.#options.probe();
-    if (this.#unavailableReason !== undefined) this.#options.onChange();
+  async #probe(signal: AbortSignal): Promise<void> {
+    const { clock, onChange, probe } = this.#options;
+    do {
+      const before = this.#unavailableReason;
+      this.#unavailableReason = await probe();
+      if (this.#unavailableReason !== before) onChange();
+      if (this.#unavailableReason === undefined) return;
+      await pause(clock, PROBE_PERIOD_MS, signal);
+    } while (!signal.aborted);
   }
 
   async #keepUpToDate(signal: AbortSignal): Promise<void> {
