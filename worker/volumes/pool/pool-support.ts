@@ -7,7 +7,7 @@ const DIRECTORIES = ["usr/local/sbin", "usr/local/bin", "usr/sbin", "usr/bin", "
 const PACKAGES = {
   btrfs: "btrfs-progs",
   "mkfs.btrfs": "btrfs-progs",
-  losetup: "util-linux",
+  losetup: "mount on Debian and Ubuntu, or util-linux elsewhere",
   find: "findutils",
 };
 /** The sandbox of `skepd` hides the kernel's modules. systemd lists the devices of those that it can load. */
