@@ -64,8 +64,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly protection?: { describe(described: NodeDescription): NodeDescription };
   /** Describes the disks that are short of space; undefined if none is. */
   readonly disk?: () => DiskDescription | undefined;
-  /** Since when the host needs a reboot; undefined if it needs none. */
   readonly describePool?: () => PoolDescription;
+  /** Since when the host needs a reboot; undefined if it needs none. */
   readonly rebootDueSince?: () => string | undefined;
   /** The host's rounds and snapshots; undefined if it has none. */
   readonly replications?: () => NodeDescription["Replications"];
