@@ -31,6 +31,11 @@ export const STANDBY_REQUESTS: Events = {
   ...chosen(REQUESTS, ["backup", "move", "cancel", "update"]),
   ...chosen(NODE_CHANGES, ["drain", "activate"]),
   ...DRAINS,
+  // Without a standby nothing fences a lost host, so these two could give a volume a second writer.
+  async "restore or revert"(context) {
+    if (allVolumes(context.world.view).some(({ standby }) => standby?.node === undefined)) return;
+    await REQUESTS[pick(context.random, ["restore", "revert"])]!(context);
+  },
   async "start the standby"({ random, user, world }) {
     const { key } = pick(random, allVolumes(world.view));
     await user.begin({ operation: "revert", volumes: [key], fromStandby: true });
