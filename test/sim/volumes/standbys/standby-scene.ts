@@ -2,6 +2,7 @@
 import { allVolumes } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../../../manager/scheduling/volumes/core/model/volume-state.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { asksForStandby } from "../../../../shared/model/standby/standby-policy.js";
 import { DriftingClock } from "../../cluster/drifting-clock.js";
 import { checkTakeovers, checkWriters, isProtected } from "../checks/standby-check.js";
 import { closeScene, openScene, type Scene } from "../scene.js";
@@ -38,9 +39,16 @@ export async function openStandbyScene(
 }
 
 export async function closeStandbyScene(scene: Scene): Promise<void> {
-  await scene.user.setStandbys(true);
+  const { user, world } = scene;
+  const isOn = (): boolean =>
+    world.view.services().every(({ frame }) => asksForStandby(frame.Labels));
+  // A leader that has just returned may refuse the command.
+  for (let tries = 0; tries < 5; tries++) {
+    await user.setStandbys(true);
+    if (await world.until(isOn, 2_000)) break;
+  }
   await closeScene(scene);
-  await awaitProtection(scene.world);
+  await awaitProtection(world);
 }
 
 export async function awaitProtection(world: World): Promise<void> {
