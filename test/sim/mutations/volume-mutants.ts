@@ -21,7 +21,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "the volume of a drained host is recovered",
-    "manager/features/volumes/operations/core/replace/recovery.ts",
+    "manager/features/volumes/operations/core/replace/recovery-outlook.ts",
     'nodeAvailability(node) === "active"',
     'nodeAvailability(node) !== "pause"',
   ],
