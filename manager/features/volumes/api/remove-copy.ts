@@ -8,7 +8,7 @@ import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { idempotent } from "../../../api/request-input.js";
 import { findVolume, volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { nodesWithSnapshots } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { nodesWithSnapshots } from "../../../scheduling/volumes/core/model/snapshot-holders.js";
 import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Transaction } from "../../../store/store-access.js";

@@ -2,7 +2,7 @@
 import { formatDuration } from "../../../../../shared/core/format-duration.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../../shared/core/time.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
-import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
@@ -25,11 +25,7 @@ import {
   standbyStateOf,
   type WithNode,
 } from "../../operations/core/standbys/standby-state.js";
-import {
-  hasLostPrimary,
-  isInMoment,
-  reportedMoment,
-} from "../../operations/core/steps/standby-moment.js";
+import { hasLostPrimary, startableStandby } from "../../operations/core/steps/standby-moment.js";
 import { poolFindingKey } from "./pool-problems.js";
 
 export const STANDBY_PROBLEM_KINDS = [
@@ -98,10 +94,7 @@ function judge(
   names: string,
 ): Details | undefined {
   if (state.kind === "taking-over" || slotsOf(view, [volume]).length === 0) return undefined;
-  if (hasLostPrimary(view, volume))
-    return "node" in state
-      ? notStarted(view, volume, { names, nowMs, standby: state.node })
-      : undefined;
+  if (hasLostPrimary(view, volume)) return notStarted(view, volume, { names, nowMs });
   const [failure] = needsConversion(view, volume) ? failedConversions(volume) : [];
   if (failure !== undefined)
     return {
@@ -163,22 +156,17 @@ function late(
 interface Loss {
   readonly names: string;
   readonly nowMs: number;
-  readonly standby: Node;
 }
 
 /** It is no effect of the lost host's problem, because only a problem of its own shows its remedy. */
-function notStarted(
-  view: StoreView,
-  volume: Volume,
-  { names, nowMs, standby }: Loss,
-): Details | undefined {
+function notStarted(view: StoreView, volume: Volume, { names, nowMs }: Loss): Details | undefined {
   const recovery = recoveryOf(view, volume.key, nowMs);
-  const moment = reportedMoment(view, volume);
-  if (recovery.kind !== "waits" || !isInMoment(volume, moment)) return undefined;
+  const moment = startableStandby(view, volume);
+  if (recovery.kind !== "waits" || moment === undefined) return undefined;
   const primary = currentNode(view, volume);
   const host = currentCopy(volume)?.hostname ?? "";
   const isTooOld = nowMs - moment.takenAtMs > (volume.standby?.maxAgeMs ?? Infinity);
-  const subject = `Host ${host} is lost, and the standby of the ${names} on ${nodeHostname(standby)} is not started`;
+  const subject = `Host ${host} is lost, and the standby of the ${names} on ${nodeHostname(moment.node)} is not started`;
   const command = standbyCommand(view, volume);
   return {
     kind: "standby.waiting",

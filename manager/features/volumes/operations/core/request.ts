@@ -146,6 +146,7 @@ function previewReplacement(
   const warnings = [
     ...backupWarnings(backups),
     ...unfinishedWarnings(view, sources),
+    ...(isFromStandby(asked) ? standbyToStart(view, firstKey(asked)).warnings : []),
     ...unchanged.map(
       (key) =>
         `volume ${key} has no ${kept ? "kept copy" : "backup"} of that time, and keeps its present content`,

@@ -7,10 +7,8 @@ import {
   findVolume,
   operationOf,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import {
-  allSets,
-  nodesWithSnapshots,
-} from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { allSets } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { nodesWithSnapshots } from "../../../../scheduling/volumes/core/model/snapshot-holders.js";
 import type { StoreEvent } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { Subject } from "./planner.js";

@@ -6,8 +6,8 @@ import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-vol
 import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
 import { isNumbered, userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
 import {
-  hasStandby,
   mayHaveBackups,
+  mayHaveSnapshots,
 } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { recordUse } from "./record-use.js";
@@ -58,7 +58,7 @@ function holdsSomething(view: StoreView, volume: Volume): boolean {
   return (
     copies.some(({ nodeId }) => view.node(nodeId) !== undefined) ||
     mayHaveBackups(view, volume) ||
-    hasStandby(view, volume) ||
+    mayHaveSnapshots(view, volume) ||
     (volume.snapshotsToDrop ?? volume.unusedSnapshots) !== undefined ||
     backups.snapshots.length + backups.incomplete.length > 0 ||
     operationOf(view, key) !== undefined ||

@@ -5,7 +5,7 @@ import { type Service, serviceName } from "../../../../../shared/model/service.j
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { parseSlot } from "../model/mounts.js";
-import { currentNode, hasStandby, isSpare, mayHaveBackups } from "../model/volume-state.js";
+import { currentNode, isSpare, mayHaveBackups, mayHaveSnapshots } from "../model/volume-state.js";
 
 export interface NamedCopy {
   readonly volume: Volume;
@@ -35,7 +35,7 @@ export class SameNameVolumes {
     for (const volume of all) this.#enter(volume);
     this.lost = all.filter((volume) => {
       const node = currentNode(view, volume);
-      const isElsewhere = mayHaveBackups(view, volume) || hasStandby(view, volume);
+      const isElsewhere = mayHaveBackups(view, volume) || mayHaveSnapshots(view, volume);
       return isElsewhere && (node?.status.state !== "ready" || isUnconfirmed(node));
     });
     const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");

@@ -5,7 +5,6 @@ import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import type { Standby, Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
-import type { StoreEvent } from "../../../../store/core/change.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -93,31 +92,6 @@ export function replicationReport(
 ): ReplicationReport | undefined {
   const reports = node?.description?.Replications ?? {};
   return Object.hasOwn(reports, key) ? reports[key] : undefined;
-}
-
-/** The nodes that have reported snapshots of the volume, ordered by id. They may be down. */
-export function nodesWithSnapshots(view: StoreView, key: string): readonly Node[] {
-  const ids = view.index(SnapshotHolders).nodesOfKey.get(key).sort();
-  return ids.map((id) => view.node(id)).filter((node) => node !== undefined);
-}
-
-class SnapshotHolders implements StateIndex {
-  readonly nodesOfKey = new Multimap<NodeId>();
-
-  constructor(view: StoreView) {
-    for (const node of view.nodes()) this.#edit("add", node);
-  }
-
-  changed(event: StoreEvent): void {
-    if (event.type !== "node") return;
-    if (event.before !== undefined) this.#edit("delete", event.before);
-    if (event.after !== undefined) this.#edit("add", event.after);
-  }
-
-  #edit(how: "add" | "delete", { description, id }: Node): void {
-    for (const [key, { HasSnapshots }] of Object.entries(description?.Replications ?? {}))
-      if (HasSnapshots === true) this.nodesOfKey[how](key, id);
-  }
 }
 
 /** A list asks for the set of each volume, so the sets are kept until the state changes. */

@@ -9,6 +9,7 @@ import { epochOf } from "../../../../store/core/epoch.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { userOfSlot } from "./mounts.js";
+import { nodesWithSnapshots } from "./snapshot-holders.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
 
@@ -44,6 +45,30 @@ export function hasStandby(view: StoreView, { standby }: Volume): boolean {
   return standby?.node !== undefined && view.node(standby.node.id) !== undefined;
 }
 
+/** The nodes that report a moment of the copy, whether or not they are still its standby. They may be down. */
+export function nodesWithMoment(
+  view: StoreView,
+  { key }: Volume,
+  copy: VolumeCopy | undefined,
+): readonly Node[] {
+  if (copy === undefined) return [];
+  return nodesWithSnapshots(view, key).filter(
+    ({ description }) => description?.Replications?.[key]?.Received?.CopyID === copy.id,
+  );
+}
+
+/** The nodes whose snapshots may be the volume's last content, and have not been given up by a user. */
+export function nodesWithLastSnapshots(view: StoreView, volume: Volume): readonly Node[] {
+  const { key, snapshotsToDrop = [], standby } = volume;
+  if (standby === undefined) return nodesWithMoment(view, volume, currentCopy(volume));
+  return nodesWithSnapshots(view, key).filter(({ id }) => !snapshotsToDrop.includes(id));
+}
+
+/** Whether a standby, a former standby or a former primary may have the volume's content. */
+export function mayHaveSnapshots(view: StoreView, volume: Volume): boolean {
+  return hasStandby(view, volume) || nodesWithLastSnapshots(view, volume).length > 0;
+}
+
 /** Whether the record has nothing but past operations, as after the restore of a mistyped name. Their clients read the result there. */
 export function hasOnlyHistory({ backups, copies, policy, slots }: Volume): boolean {
   return policy === undefined && copies.length + slots.length + backups.snapshots.length === 0;
@@ -64,7 +89,7 @@ export function currentNode(view: StoreView, volume: Volume): Node | undefined {
 export function hasContent(view: StoreView, volume: Volume): boolean {
   return (
     mayHaveBackups(view, volume) ||
-    hasStandby(view, volume) ||
+    mayHaveSnapshots(view, volume) ||
     volume.copies.some(({ nodeId, role }) => role !== "scratch" && view.node(nodeId) !== undefined)
   );
 }
@@ -75,7 +100,7 @@ export function hasContent(view: StoreView, volume: Volume): boolean {
  */
 export function isLostMember(view: StoreView, volume: Volume): boolean {
   if (currentNode(view, volume) !== undefined || mayHaveBackups(view, volume)) return false;
-  if (hasStandby(view, volume)) return false;
+  if (mayHaveSnapshots(view, volume)) return false;
   const current = currentCopy(volume);
   if (current?.doubt === "missing") return false;
   if (current === undefined && volume.copies.some((copy) => isSpare(volume, copy))) return false;

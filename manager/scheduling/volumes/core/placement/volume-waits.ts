@@ -9,7 +9,13 @@ import {
 import { shortCopyId } from "../../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { lastKeptCopy, moveBeforeRevert, moveCommand, revertCommand } from "../lookup/advice.js";
+import {
+  lastKeptCopy,
+  moveBeforeRevert,
+  moveCommand,
+  revertCommand,
+  standbyCommand,
+} from "../lookup/advice.js";
 import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { volumesNamed } from "../lookup/read-volumes.js";
 import { isNumbered } from "../model/mounts.js";
@@ -21,6 +27,8 @@ import {
   hasStandby,
   isLostMember,
   mayHaveBackups,
+  nodesWithLastSnapshots,
+  nodesWithMoment,
 } from "../model/volume-state.js";
 
 /** The reason is stored with the task, so its length has a limit. */
@@ -40,6 +48,9 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
   if (node?.status.state !== "ready" && hasStandby(view, volume))
     return `volume "${name}" has lost its primary, and has a standby on ${volume.standby?.node?.hostname ?? ""}: see \`skep volume inspect ${key}\`, or ${empty}`;
+  const [former] = nodesWithMoment(view, volume, currentCopy(volume));
+  if (node?.status.state !== "ready" && former !== undefined)
+    return `volume "${name}" has lost its primary, and has a former standby on ${nodeHostname(former)}: start it with ${standbyCommand(view, volume)}, or ${empty}`;
   if (node?.status.state !== "ready" && !hasBackups(volume) && mayHaveBackups(view, volume))
     return `volume "${name}" may have backups that are newer than the restored state: find them with \`skep backup ls --refresh\`, or ${empty}`;
   if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))
@@ -53,6 +64,9 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   if (isLostMember(view, volume)) choices.push("wait for a ready member that has the data");
   if (hasBackups(volume)) choices.push(restore);
   if (kept !== undefined) choices.push(describeReturn(view, volume, kept));
+  const [holder] = nodesWithLastSnapshots(view, volume);
+  if (holder !== undefined && choices.length === 0)
+    return `volume "${name}" is missing, and only snapshots in the pool of ${nodeHostname(holder)} remain: see ${docsCommand("standbys")}, or ${empty}`;
   return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
 }
 

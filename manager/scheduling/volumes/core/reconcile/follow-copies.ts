@@ -4,7 +4,7 @@ import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js
 import { keptName } from "../model/copy-names.js";
 import { userOfSlot } from "../model/mounts.js";
 import { isProvisional, type Report } from "../model/reports.js";
-import { asReplaced } from "../model/volume-state.js";
+import { asReplaced, nodesWithMoment } from "../model/volume-state.js";
 import type { Draft, DraftVolume } from "./draft.js";
 import { matchReports } from "./match-reports.js";
 
@@ -65,8 +65,9 @@ function followUnreported(
   const isNeeded = volume.slots.some((slot) => userOfSlot(view, slot) !== undefined);
   if (copy.role === "current" && mayHaveMoved && isNeeded) return { ...copy, doubt: "missing" };
   // The engine or its disk may have lost the copy. Only `skep volume rm` gives up its standby too.
-  if (copy.role === "current" && volume.standby?.node?.copyId === copy.id)
-    return { ...copy, doubt: "missing" };
+  const isSent =
+    volume.standby?.node?.copyId === copy.id || nodesWithMoment(view, volume, copy).length > 0;
+  if (copy.role === "current" && isSent) return { ...copy, doubt: "missing" };
 
   // Rule 1e.
   volume.removedCopies.push(copy);

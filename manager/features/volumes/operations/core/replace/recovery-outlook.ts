@@ -43,6 +43,7 @@ import {
   liveStandbyOf,
   reportedMoment,
   type StandbyMoment,
+  startableStandby,
 } from "../steps/standby-moment.js";
 import { describeIncomplete, describeMoment } from "../steps/start-standby.js";
 
@@ -105,9 +106,10 @@ export function outlookOf(
   const recovery =
     hasDelay || !hasStandby ? tried(() => fromBackups(view, group, moment)) : undefined;
   if (recovery !== undefined) return recovery;
-  const choice = isInMoment(volume, moment)
-    ? [`to start it nevertheless: ${standbyCommand(view, volume)}`]
-    : [];
+  const choice =
+    availableAtMs(view, volume, moment) > -Infinity
+      ? [`to start it nevertheless: ${standbyCommand(view, volume)}`]
+      : [];
   const reason = [...new Set(reasons), ...choice].join("; ");
   return { kind: "waits", reason, isWanted: hasDelay || hasStandby };
 }
@@ -179,12 +181,18 @@ function fromBackups(
   refuse(backupRefusal(view, group));
   const backups = usableBackups(group, (member) => backupLogOf(view, member).snapshots);
   for (const { key, snapshot } of backups)
-    if (isInMoment(volumeOf(view, key), moment) && snapshot.atMs < moment.takenAtMs)
+    if (snapshot.atMs < availableAtMs(view, volumeOf(view, key), moment))
       fail(describeOlderBackup(key));
   const homes = group.map((volume) => homeOf(view, volume)?.id);
   const others = view.nodes().filter(({ id }) => !homes.includes(id));
   const nodeId = chooseTarget(view, intentOf(group), others);
   return { kind: "recovers", afterMs: delayOf(view, group), nodeId, backups };
+}
+
+/** The time of the moment that a user could start. It is minus infinity if there is none. */
+function availableAtMs(view: StoreView, volume: Volume, moment: StandbyMoment): number {
+  if (isInMoment(volume, moment)) return moment.takenAtMs;
+  return startableStandby(view, volume)?.takenAtMs ?? -Infinity;
 }
 
 export function describeOlderBackup(key: string): string {

@@ -9,10 +9,10 @@ import {
   findVolume,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
-  nodesWithSnapshots,
   receiversOf,
   replicationReport,
 } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { nodesWithSnapshots } from "../../../../../scheduling/volumes/core/model/snapshot-holders.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf } from "../copies.js";

@@ -1,11 +1,12 @@
 /** Builds the scratch copies that are clones in a pool. That takes a moment, whatever their size. */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
+import type { ReceivedMoment } from "../../../../../../shared/model/standby/moment.js";
 import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import { fail, firstStep } from "../../../../../leader/operations/core/step.js";
 import { copyOfPart, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { orderEffect, perform, type Step } from "../step.js";
-import { takeOverStep } from "./fence.js";
+import { takeOverStep, UNFENCED_STEP } from "./fence.js";
 import { labelsOfCopy, type RunWithParts } from "./parts.js";
 import { leaseOf, timeOfMoment } from "./standby-moment.js";
 
@@ -31,21 +32,39 @@ export function sendEarlyRounds(run: RunWithParts): Step | undefined {
 export function cloneLastRound(run: RunWithParts, holdId: string): Step | undefined {
   return firstStep(sentParts(run), ([primaryId, parts]) => {
     const name = `last round from ${primaryId}`;
-    return sendRound(run, { name, parts, primaryId, holdId }) ?? cloneMoment(run, parts, name);
+    return (
+      sendRound(run, { name, parts, primaryId, holdId }) ??
+      cloneMoment(run, parts, run.results.get(name)?.moment)
+    );
   });
 }
 
 /** Clones the moment with which the standby has taken over. */
 export function cloneStandby(run: RunWithParts): Step | undefined {
   const parts = run.parts.filter(({ source }) => source === "standby");
-  return cloneMoment(run, parts, takeOverStep(run.nodeId));
+  return cloneMoment(run, parts, takenOver(run, run.nodeId)?.moment);
 }
 
 /** The time of the moment with which the volume's standby has taken over. Undefined if it has not answered with one. */
 export function takenOverAtMs(run: RunWithParts, key: string): number | undefined {
   const lease = leaseOf(volumeOf(run.view, key));
-  const result = lease && run.results.get(takeOverStep(lease.standbyId));
-  return result?.moment && timeOfMoment(run, result.moment, result.endedMs);
+  const isCloned = run.parts.some((part) => part.key === key && part.source === "standby");
+  const nodeId = isCloned ? run.nodeId : lease?.standbyId;
+  const answer = nodeId && takenOver(run, nodeId);
+  return answer?.moment && timeOfMoment(run, answer.moment, answer.endedMs);
+}
+
+function takenOver(
+  { parts, results }: RunWithParts,
+  nodeId: NodeId,
+): { readonly endedMs: number; readonly moment?: ReceivedMoment | undefined } | undefined {
+  const unfenced = results.get(UNFENCED_STEP);
+  if (unfenced === undefined) return results.get(takeOverStep(nodeId));
+  const first = parts.find(({ source }) => source === "standby");
+  const moment = unfenced.received?.moments.find(({ volumes }) =>
+    volumes.some(({ key }) => key === first?.key),
+  );
+  return { endedMs: unfenced.endedMs, moment };
 }
 
 /** Makes the copies that a backup reads, all of one moment. */
@@ -77,19 +96,16 @@ function sendRound(run: RunWithParts, { holdId, name, parts, primaryId }: Round)
   return untilConnected(run, primaryId) ?? perform(run, name, orderEffect(primaryId, order), text);
 }
 
-/** @param stepName the step whose result has the moment */
 function cloneMoment(
   run: RunWithParts,
   parts: readonly Part[],
-  stepName: string,
+  moment: ReceivedMoment | undefined,
 ): Step | undefined {
-  const { nodeId, results, view } = run;
+  const { nodeId, view } = run;
   return firstStep(parts, (part) => {
     const { copyId, formerId, key } = part;
     const { snapshotId } =
-      results
-        .get(stepName)
-        ?.moment?.volumes.find((volume) => volume.key === key && volume.copyId === formerId) ??
+      moment?.volumes.find((volume) => volume.key === key && volume.copyId === formerId) ??
       fail(`the node has no snapshot of the current copy of ${key}`);
     const effect = orderEffect(nodeId, {
       kind: "clone",

@@ -10,17 +10,36 @@ import type { Revoking } from "../../../../../scheduling/volumes/core/model/oper
 import { volumeOf } from "../copies.js";
 import { attempt, change, orderEffect, perform, type Step } from "../step.js";
 import type { RunWithParts } from "./parts.js";
-import { hasLostPrimary, type Lease, leaseOf } from "./standby-moment.js";
+import { hasLostPrimary, type Lease, leaseOf, provesFence } from "./standby-moment.js";
 
 const FENCING = "waiting until the lost node is fenced";
 
+/** The name of the step whose result has the moments of a node that takes over without a fence. */
+export const UNFENCED_STEP = "moments";
+
 /** Undefined once the standbys that can be reached no longer renew the leases. @throws FailedPreconditionError */
 export function untilTakenOver(run: RunWithParts<Revoking>): Step | undefined {
-  const { nodeId, operation, parts } = run;
+  const { nodeId, parts } = run;
   const leases = lostLeases(run);
+  if (isUnfenced(run))
+    return revoke(run, leases) ?? perform(run, UNFENCED_STEP, { kind: "moments", nodeId });
   for (const { key } of parts.filter(({ source }) => source === "standby"))
     if (!leases.some((lease) => lease.key === key && lease.standbyId === nodeId))
       fail(`the standby of volume ${key} has changed meanwhile`);
+  return revoke(run, leases);
+}
+
+/** Only a user starts a moment that proves no fence. The leases that exist are ended all the same. */
+function isUnfenced({ nodeId, operation, parts, view }: RunWithParts<Revoking>): boolean {
+  const node = view.node(nodeId);
+  return (
+    operation.operation === "revert" &&
+    parts.some(({ key, source }) => source === "standby" && !provesFence(node, volumeOf(view, key)))
+  );
+}
+
+function revoke(run: RunWithParts<Revoking>, leases: readonly Lease[]): Step | undefined {
+  const { operation } = run;
   if (leases.length === 0) return undefined;
   const { revokes } = operation;
   if (revokes === undefined)
@@ -55,7 +74,7 @@ function takeOver(
     .map(({ copyId, key, leaseId }) => ({ key, copyId, leaseId }));
   const effect = orderEffect(standbyId, { kind: "take-over", revokedBy: operation.id, volumes });
   const isSource = standbyId === run.nodeId && parts.some(({ source }) => source === "standby");
-  if (isSource) return perform(run, name, effect, FENCING);
+  if (isSource && !isUnfenced(run)) return perform(run, name, effect, FENCING);
   // A standby that is lost too, or has no moment, must not keep the other sources from being used.
   const node = view.node(standbyId);
   if (node === undefined || isDown(node)) return undefined;

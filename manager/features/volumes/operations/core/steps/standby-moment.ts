@@ -7,8 +7,14 @@ import type {
 } from "../../../../../../shared/model/standby/moment.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { nodeOfCopy } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
-import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
+import {
+  replicationReport,
+  setOf,
+} from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import {
+  currentCopy,
+  nodesWithMoment,
+} from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import type { VolumePlanningInput } from "../step.js";
@@ -64,6 +70,35 @@ export function reportedMoment(view: StoreView, volume: Volume): StandbyMoment {
     if (LateSince !== undefined) takenAtMs = Math.min(takenAtMs, Date.parse(LateSince));
   }
   return volumes.length === 0 ? NO_MOMENT : { volumes, takenAtMs };
+}
+
+/** A node that is not down, and reports a moment of the current copy. */
+export interface ReportedStandby {
+  readonly node: Node;
+  /** As in `StandbyMoment`. */
+  readonly takenAtMs: number;
+}
+
+/** What a user can start: the standby, or else the former standby with the newest moment. */
+export function startableStandby(view: StoreView, volume: Volume): ReportedStandby | undefined {
+  const all = nodesWithMoment(view, volume, currentCopy(volume))
+    .filter((node) => !isDown(node))
+    .map((node) => {
+      const { LateSince } = replicationReport(node, volume.key) ?? {};
+      return { node, takenAtMs: LateSince === undefined ? Infinity : Date.parse(LateSince) };
+    });
+  const newestMs = Math.max(...all.map(({ takenAtMs }) => takenAtMs));
+  return (
+    all.find(({ node }) => provesFence(node, volume)) ??
+    all.find(({ takenAtMs }) => takenAtMs === newestMs)
+  );
+}
+
+/** Whether the node is the volume's standby, and reports a moment under the present lease. */
+export function provesFence(node: Node | undefined, volume: Volume): boolean {
+  const lease = leaseOf(volume);
+  if (lease === undefined || lease.standbyId !== node?.id) return false;
+  return replicationReport(node, volume.key)?.Received?.LeaseID === lease.leaseId;
 }
 
 /** @param answeredMs when the node has answered with the moment, by the monotonic clock */

@@ -1,18 +1,23 @@
-/** A user's choice to go on with the standby of a lost primary, however old it is. */
+/** A user's choice to go on with the standby of a lost primary, or with a former one, however old it is. */
 import { formatTime } from "../../../../../../shared/model/format-time.js";
-import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import { isDown, type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
 import { fail } from "../../../../../leader/operations/core/step.js";
-import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
+import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import {
+  currentCopy,
+  nodesWithMoment,
+} from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { Source } from "./parts.js";
 import {
   groupsOfSet,
   hasLostPrimary,
-  isInMoment,
   leaseOf,
   liveStandbyOf,
-  reportedMoment,
+  provesFence,
+  startableStandby,
 } from "./standby-moment.js";
 
 export interface ChosenStandby {
@@ -22,37 +27,45 @@ export interface ChosenStandby {
   readonly volumes: string[];
   /** Undefined while the standby's rounds are not late yet. */
   readonly takenAtMs: number | undefined;
+  readonly warnings: readonly string[];
 }
 
 /** Takes all volumes of the set that the standby has. @throws FailedPreconditionError */
 export function standbyToStart(view: StoreView, key: string): ChosenStandby {
   const volume = volumeOf(view, key);
-  const lease = leaseOf(volume) ?? fail(`volume ${key} has no standby: see \`skep volume ls\``);
-  if (!hasLostPrimary(view, volume))
+  const primary = currentCopy(volume)?.hostname ?? "";
+  if (leaseOf(volume) !== undefined && !hasLostPrimary(view, volume))
     fail(
-      `node ${currentCopy(volume)?.hostname ?? ""} has the volume ${key}, and is not down: \`skep volume move ${key}\` switches to the standby without a loss`,
+      `node ${primary} has the volume ${key}, and is not down: \`skep volume move ${key}\` switches to the standby without a loss`,
     );
-  const node =
-    liveStandbyOf(view, volume) ??
-    fail(
-      `the standby of volume ${key} is on node ${volume.standby?.node?.hostname ?? ""}, which is down or was removed`,
-    );
-  const moment = reportedMoment(view, volume);
-  if (!isInMoment(volume, moment)) fail(describeIncomplete(key, node));
-  const groups = groupsOfSet(view, key).map((group) => ({
-    keys: group.map((member) => member.key),
-    sources: group
-      .filter((member) => leaseOf(member)?.standbyId === lease.standbyId)
-      .filter((member) => isInMoment(member, moment))
-      .map((member): Source => ({ key: member.key, via: "standby" })),
-  }));
-  const taken = groups.filter(({ sources }) => sources.length > 0);
+  const { node, takenAtMs } =
+    (hasLostPrimary(view, volume) ? startableStandby(view, volume) : undefined) ??
+    fail(describeUnstartable(view, volume));
+  const isReceived = (member: Volume): boolean =>
+    nodesWithMoment(view, member, currentCopy(member)).some(({ id }) => id === node.id) &&
+    replicationReport(node, member.key)?.LateSince === replicationReport(node, key)?.LateSince;
+  const taken = groupsOfSet(view, key).filter((group) => group.some(isReceived));
+  const received = taken.flat().filter(isReceived);
+  const unfenced = `Skep cannot fence node ${primary} for this standby: make sure that the host is switched off, or its tasks may still serve`;
   return {
     node,
-    sources: taken.flatMap(({ sources }) => sources),
-    volumes: taken.flatMap(({ keys }) => keys),
-    takenAtMs: Number.isFinite(moment.takenAtMs) ? moment.takenAtMs : undefined,
+    sources: received.map((member): Source => ({ key: member.key, via: "standby" })),
+    volumes: taken.flat().map((member) => member.key),
+    takenAtMs: Number.isFinite(takenAtMs) ? takenAtMs : undefined,
+    warnings: received.every((member) => provesFence(node, member)) ? [] : [unfenced],
   };
+}
+
+function describeUnstartable(view: StoreView, volume: Volume): string {
+  const { key, standby } = volume;
+  const [away] = nodesWithMoment(view, volume, currentCopy(volume)).filter((node) => isDown(node));
+  if (away !== undefined && away.id !== standby?.node?.id && hasLostPrimary(view, volume))
+    return `the former standby of volume ${key} is on node ${nodeHostname(away)}, which is down`;
+  if (leaseOf(volume) === undefined) return `volume ${key} has no standby: see \`skep volume ls\``;
+  const node = liveStandbyOf(view, volume);
+  return node === undefined
+    ? `the standby of volume ${key} is on node ${standby?.node?.hostname ?? ""}, which is down or was removed`
+    : describeIncomplete(key, node);
 }
 
 export function describeIncomplete(key: string, standby: Node): string {
