@@ -25,6 +25,7 @@ import {
 import type { StoreView } from "../../../../store/core/view.js";
 import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
 import { roomRefusal } from "../../operations/core/nodes/service-fit.js";
+import { isNeededForQuorum } from "../../operations/core/standbys/choose-standby.js";
 
 /** How many hosts a warning describes. */
 const HOSTS_SHOWN = 3;
@@ -68,6 +69,9 @@ export function planStandbys(view: StoreView, { before, changed }: StandbyChange
     ),
     ...obstacles,
     ...(gained.length === 0 ? [] : caveats(view, changed, groups, obstacles)),
+    ...groups
+      .filter(({ names }) => names.some((name) => gained.includes(name)))
+      .flatMap((group) => quorumCaveats(view, group)),
   ];
   return {
     gained: gained.length === 0 ? undefined : describeGain(view, gained, groups),
@@ -230,6 +234,32 @@ function caveats(
     return `${name} still waits for ${tie.hostname} if that host is lost, because only named volumes have a standby, and not its ${describeTie(tie)}.`;
   });
   return unable.length === 0 ? ties : [ofHosts, ...ties];
+}
+
+/** With fewer than three managers, the loss of one ends both takeovers and the leader's renewals. */
+function quorumCaveats(view: StoreView, group: StandbyGroup): string[] {
+  if (hostObstacle(view, group) !== undefined) return [];
+  const volumes = group.names.flatMap((name) => volumesNamed(view, name));
+  const primary =
+    volumes.length <= group.names.length ? primaryOf(view, group, volumes) : undefined;
+  const hosts = upNodes(view).filter(
+    (node) => (poolRefusal(node) ?? constraintRefusal(view, group, node)) === undefined,
+  );
+  const needed = hosts.filter((node) => isNeededForQuorum(view, node));
+  const spare = hosts.filter((node) => node !== primary && !needed.includes(node));
+  const names = (nodes: readonly Node[]): string => nodes.map(nodeHostname).join(" or ");
+  const primaries = needed.filter((node) => primary === undefined || node === primary);
+  const standbys = needed.filter((node) => node !== primary);
+  const warnings: string[] = [];
+  if (primaries.length > 0)
+    warnings.push(
+      `no standby takes over from ${names(primaries)}, because the managers have no quorum without that host. Use three managers.`,
+    );
+  if (standbys.length > 0 && spare.length < (primary === undefined ? 2 : 1))
+    warnings.push(
+      `with the standby on ${names(standbys)}, the loss of that host or of its skepd also cuts off the services of ${someOf(group.names)}, because the managers have no quorum without it. Add a host, or use three managers.`,
+    );
+  return warnings;
 }
 
 function upNodes(view: StoreView): Node[] {

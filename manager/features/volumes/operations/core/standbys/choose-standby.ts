@@ -10,6 +10,7 @@ import {
   nodeHostname,
   SHUTS_DOWN,
 } from "../../../../../../shared/model/node.js";
+import { majorityOf } from "../../../../../../shared/model/quorum.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
 import {
@@ -40,6 +41,7 @@ export function candidates(view: StoreView, set: readonly Volume[]): Node[] {
   const byMerit = preferring<Node>(
     (node) => !hasNetworkFault(node),
     ({ id }) => set.some(({ standby }) => standby?.nextNodeId === id),
+    (node) => !isNeededForQuorum(view, node),
     (node) => set.every((volume) => hasSnapshots(node, volume)),
     (node) => set.some((volume) => hasSnapshots(node, volume)),
     (node) => zoneOf(node) !== undefined && !zones.includes(zoneOf(node)),
@@ -48,6 +50,13 @@ export function candidates(view: StoreView, set: readonly Volume[]): Node[] {
     .nodes()
     .filter(({ id }) => !primaryIds.includes(id))
     .sort((a, b) => byMerit(a, b) || countOf(a) - countOf(b) || (a.id < b.id ? -1 : 1));
+}
+
+/** As a standby, such a node is both grantors of the lease, so its loss fences a healthy primary. */
+export function isNeededForQuorum(view: StoreView, node: Node): boolean {
+  if (node.manager === undefined) return false;
+  const managers = view.nodes().filter(({ manager }) => manager !== undefined).length;
+  return managers - 1 < majorityOf(managers);
 }
 
 export function hasSnapshots(node: Node, { key }: Volume): boolean {
