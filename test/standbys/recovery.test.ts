@@ -241,20 +241,36 @@ describe("a standby that is too old", () => {
 });
 
 describe("a backup in the place of the standby", () => {
-  test("is restored if the standby is lost too", async () => {
+  test("is not restored while a standby that is down may renew the lease", async () => {
+    const site = await written(RECOVER);
+    site.world.ports.hang("moments on n2");
+    await site.world.setState("n1", "down");
+    await site.world.setState("n2", "down");
+    await site.world.pass(190);
+    expect([site.pools.hasLease("ida"), site.world.disks]).toEqual([true, ["n1 a=unsent"]]);
+    expect(JSON.stringify(recoveryOf(site.world.view, "a"))).toContain("n2 is down too");
+  });
+
+  test("is restored once a standby that is lost too has been removed", async () => {
     const site = await written(RECOVER);
     await site.lose("n1");
     await site.lose("n2");
+    await site.world.apply({ kind: "remove-node", nodeId: N2 });
     await site.world.pass(190);
     expect(site.world.running).toEqual(["db on n3"]);
   });
 
-  test("is given up if the standby returns during the download", async () => {
+  test("is given up if the standby gets a round during the download", async () => {
     const site = await written(RECOVER);
-    site.world.ports.during("download", () => site.bringBack("n2"));
-    await site.lose("n1");
-    await site.lose("n2");
-    await site.world.pass(300);
+    site.apart.add("n1");
+    await site.world.pass(120);
+    await site.world.run("backup");
+    site.world.ports.during("download", async () => {
+      site.apart.clear();
+      await site.world.clock.sleep(1_500, new AbortController().signal);
+    });
+    await site.world.setState("n1", "down");
+    await site.world.pass(140);
     expect(site.world.result()).toContain("the last backup of volume a is older than its standby");
     expect(site.world.disks).toEqual(["n1 a=unsent"]);
   });

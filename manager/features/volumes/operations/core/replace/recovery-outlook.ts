@@ -6,7 +6,12 @@ import { formatDuration } from "../../../../../../shared/core/format-duration.js
 import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
 import { NO_REPOSITORY } from "../../../../../../shared/model/backup.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
-import { type Node, nodeAvailability, nodeHostname } from "../../../../../../shared/model/node.js";
+import {
+  isDown,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../../../shared/model/node.js";
 import { isJob, serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
@@ -213,11 +218,21 @@ export function standbyRefusal(view: StoreView, volumes: readonly Volume[]): str
 export function backupRefusal(view: StoreView, group: readonly Volume[]): string | undefined {
   for (const volume of group) {
     if (delayOf(view, [volume]) === Infinity) return `volume ${volume.key} has no recover_after`;
-    const reason = copyRefusal(view, volume) ?? maintenanceOf(view, volume);
+    const reason =
+      copyRefusal(view, volume) ?? maintenanceOf(view, volume) ?? fenceRefusal(view, volume);
     if (reason !== undefined) return reason;
   }
   if (repositoryFacts(view).settings === undefined) return NO_REPOSITORY;
   return serviceRefusal(view, group);
+}
+
+/** A standby that is cut off together with its primary goes on renewing the lease. */
+function fenceRefusal(view: StoreView, volume: Volume): string | undefined {
+  const lease = leaseOf(volume);
+  const standby = lease && view.node(lease.standbyId);
+  if (standby === undefined || !isDown(standby)) return undefined;
+  const name = nodeHostname(standby);
+  return `the standby on ${name} is down too, and may keep the primary of volume ${volume.key} serving: if both hosts are off, run \`skep backup restore ${volume.key}\``;
 }
 
 function copyRefusal(view: StoreView, volume: Volume): string | undefined {
