@@ -3,7 +3,11 @@ import { describe, expect, test } from "vitest";
 
 import { planStandbys } from "../../manager/features/volumes/standbys/core/standby-plan.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { N1, N2 } from "../backups/operation-world.js";
 import { asking, RecordsWorld } from "./records-world.js";
+import { StandbyWorld } from "./standby-world.js";
+
+const ON_N2 = ["db on n2", "web on n2"];
 
 describe("a manager that the quorum needs", () => {
   async function withManagers(managers: readonly string[], removed: readonly string[] = []) {
@@ -35,5 +39,43 @@ describe("a manager that the quorum needs", () => {
       "n2",
       expect.stringContaining("with the standby on n2, the loss of that host"),
     ]);
+  });
+});
+
+describe("without working rounds", () => {
+  test("a drain copies the files", async () => {
+    const site = await StandbyWorld.start();
+    site.apart.add("n1");
+    site.errors.set("n1", "the connection was refused");
+    await site.world.pass(2);
+    site.world.write("last");
+    await site.world.setAvailability(N1, "drain");
+    await site.world.pass(20);
+    expect([site.world.running, site.world.disks]).toEqual([ON_N2, ["n2 a=last", "n2 b=last"]]);
+  });
+
+  test.each([{ Room: "full" }, { Error: "it is read-only" }] as const)(
+    "a move to a pool with %o copies the files, and needs consent to its stop",
+    async (Pool) => {
+      const { world } = await StandbyWorld.start();
+      world.ports.described["n2"] = { Pool };
+      await world.pass(1);
+      await expect(world.begin("move", { nodeId: N2 })).rejects.toThrow("add --stop");
+      expect(await world.run("move", { nodeId: N2, mayStop: true })).toMatch(
+        /^completed.*compared/,
+      );
+    },
+  );
+
+  test("a move that has begun with rounds keeps to them", async () => {
+    const site = await StandbyWorld.start();
+    const { world } = site;
+    world.ports.during("round", async () => {
+      site.errors.set("n1", "the connection was refused");
+      await world.clock.sleep(1_500, new AbortController().signal);
+    });
+    expect(await world.run("move", { nodeId: "n3" as NodeId, mayStop: true })).toBe(
+      "completed: volume a moved from n1 to n3",
+    );
   });
 });

@@ -40,6 +40,8 @@ export class StandbyWorld {
   readonly off = new Set<string>();
   /** The hosts that reach no other worker. They still reach the leader. */
   readonly apart = new Set<string>();
+  /** Why the rounds of a host fail, as it reports for each of its volumes. */
+  readonly errors = new Map<string, string>();
   /** A node that is down keeps the assignments that it had. */
   readonly #assignments = new Map<NodeId, PoolAssignments | undefined>();
   readonly #violations: string[] = [];
@@ -124,8 +126,13 @@ export class StandbyWorld {
 
   #describe(): void {
     const { ports, view } = this.world;
-    for (const { id } of view.nodes())
-      ports.described[id] = { ...this.pools.describe(id), Pool: ports.described[id]?.Pool ?? {} };
+    for (const { id } of view.nodes()) {
+      const { Replications = {} } = this.pools.describe(id);
+      const error = this.errors.get(id);
+      if (error !== undefined)
+        for (const report of Object.values(Replications)) report.Error = error;
+      ports.described[id] = { Replications, Pool: ports.described[id]?.Pool ?? {} };
+    }
     ports.onChange();
   }
 

@@ -4,7 +4,7 @@ import type { ReplicationReport } from "../../../../../shared/docker-api/pool.js
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import type { Standby, Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
+import type { Move, VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -66,19 +66,28 @@ function targetOfRounds(view: StoreView, volume: Volume): NodeId | undefined {
   return isElsewhere && canSendRounds(view, move) ? move.nodeId : undefined;
 }
 
-/** A move uses rounds if all its copies are pooled and should have a standby, and its target can have a pool. */
+type MoveFacts = Pick<VolumeOperation, "nodeId" | "volumes"> & Pick<Move, "mayStop" | "parts">;
+
+/**
+ * A move uses rounds if all its copies are pooled and should have a standby, and its target's pool takes transfers. One that may
+ * stop its services copies the files instead while the primary's rounds fail. Its parts fix the choice.
+ */
 export function canSendRounds(
   view: StoreView,
-  { nodeId, volumes }: Pick<VolumeOperation, "nodeId" | "volumes">,
+  { mayStop, nodeId, parts, volumes }: MoveFacts,
 ): boolean {
+  if (parts !== undefined)
+    return parts.some((part) => part.source === "current" && part.via === "rounds");
   const canBeSent = (volume: Volume | undefined): boolean => {
     const copy = volume && currentCopy(volume);
-    return copy === undefined || (volume?.standby !== undefined && isPooled(view, copy));
+    if (volume === undefined || copy === undefined) return true;
+    const isFailing = replicationReport(nodeOfCopy(view, copy), volume.key)?.Error !== undefined;
+    return volume.standby !== undefined && isPooled(view, copy) && !(isFailing && mayStop === true);
   };
-  return (
-    canHavePool(nodeId && view.node(nodeId)) &&
-    volumes.every((key) => canBeSent(findVolume(view, key)))
-  );
+  const target = nodeId && view.node(nodeId);
+  const { Error: error, Room } = target?.description?.Pool ?? {};
+  const takesTransfers = canHavePool(target) && error === undefined && Room !== "full";
+  return takesTransfers && volumes.every((key) => canBeSent(findVolume(view, key)));
 }
 
 export function canHavePool(node: Node | undefined): boolean {

@@ -187,7 +187,7 @@ export function lostVolumes(
  */
 export function checkMayStop(
   view: StoreView,
-  move: Pick<Move, "mayStop" | "nodeId" | "volumes">,
+  move: Pick<Move, "mayStop" | "nodeId" | "parts" | "volumes">,
   moved: readonly Pick<Source, "key">[],
 ): void {
   if (move.mayStop === true || canSendRounds(view, move)) return;
