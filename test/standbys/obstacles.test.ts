@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { planStandbys } from "../../manager/features/volumes/standbys/core/standby-plan.js";
+import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { N1, N2 } from "../backups/operation-world.js";
 import { asking, RecordsWorld } from "./records-world.js";
@@ -77,5 +78,37 @@ describe("without working rounds", () => {
     expect(await world.run("move", { nodeId: "n3" as NodeId, mayStop: true })).toBe(
       "completed: volume a moved from n1 to n3",
     );
+  });
+});
+
+describe("a backup that uploads", () => {
+  async function uploading(by: "schedule" | "user") {
+    const services = { db: { a: by === "schedule" ? { schedule: "* * * * *" } : { keep: "all" } } };
+    const { world } = await StandbyWorld.start({ hasApi: true, services });
+    world.ports.hang("upload a");
+    if (by === "user") await world.begin("backup");
+    const running = () =>
+      allOperations(world.view).filter(({ operation }) => operation === "backup");
+    for (let tries = 0; tries < 12 && running().length === 0; tries++) await world.pass(10);
+    await world.pass(2);
+    expect(running()).toMatchObject([{ by }]);
+    return world;
+  }
+
+  test.each([
+    ["schedule", "db on n2"],
+    ["user", "db on n1"],
+  ] as const)("by a %s leaves a drain with %s", async (by, running) => {
+    const world = await uploading(by);
+    await world.setAvailability(N1, "drain");
+    await world.pass(5);
+    expect(world.running).toEqual([running]);
+  });
+
+  test("by a schedule makes way for a handover", async () => {
+    const world = await uploading("schedule");
+    await world.api!.post("/skep/v1/nodes/n1/handover", { Successor: "n3", Volumes: ["a"] });
+    await world.pass(5);
+    expect(world.running).toEqual(["db on n2"]);
   });
 });

@@ -22,6 +22,7 @@ import { findVolume } from "../../scheduling/volumes/core/lookup/read-volumes.js
 import { recordChange } from "../../store/records/core/read-records.js";
 import type { Transaction } from "../../store/store-access.js";
 import { storeOperation } from "../volumes/operations/requests.js";
+import { write } from "../volumes/operations/write-step.js";
 import type { DrainWrites } from "./core/moves.js";
 import { nextStep } from "./core/planner.js";
 
@@ -109,6 +110,7 @@ export function drainKeeper(
     followsEveryCommit: () => false,
     plan: (input, id) => nextStep({ ...input, newId: () => newId(options.random) }, id),
     write(tx, step, id) {
+      if (step.madeWay !== undefined) write(tx, step.madeWay);
       if (step.move !== undefined) storeOperation(tx, step.move);
       for (const change of step.changes ?? []) tx.apply(change);
       finishStep(tx, id, step, options.checkWrites);

@@ -11,6 +11,7 @@ import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import { initialFields, previewOperation } from "../../volumes/operations/core/request.js";
+import type { Writes } from "../../volumes/operations/core/step.js";
 import { endedOperations } from "../../volumes/records/core/ended-operations.js";
 
 export interface DrainInput extends PlanningInput {
@@ -19,6 +20,8 @@ export interface DrainInput extends PlanningInput {
 
 export interface DrainWrites extends RecordWrites {
   readonly move?: Move;
+  /** The end of an operation that is in the way of a move. */
+  readonly madeWay?: Writes;
   readonly changes?: readonly Change[];
 }
 

@@ -15,7 +15,11 @@ import {
 import { allSets } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
-import { switchoverMove, switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
+import {
+  makeWay,
+  switchoverMove,
+  switchoverOf,
+} from "../../volumes/operations/core/standbys/switchover.js";
 import { liveStandbyOf } from "../../volumes/operations/core/steps/standby-moment.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
 import {
@@ -64,8 +68,11 @@ function beginSwitch(input: DrainInput, key: string): DrainStep | undefined {
   const leaving = runningOperations(view, "handover").map(({ operation }) => operation.Subject);
   if (leaving.includes(nodeHostname(standby))) return undefined;
   const { target, volumes = [] } = switchoverOf(view, volume, []) ?? {};
-  if (target?.id !== standby.id || volumes.some((member) => blockingOperationOf(view, member)))
-    return undefined;
+  if (target?.id !== standby.id) return undefined;
+  if (volumes.some((member) => blockingOperationOf(view, member))) {
+    const madeWay = makeWay(input, volumes);
+    return madeWay && { kind: "change", madeWay };
+  }
   const move = switchoverMove(input, volumes, target);
   const awaitedMove = { id: move.id, key, to: nodeHostname(target) };
   return { kind: "change", name: "move", move, facts: { awaitedMove } };
