@@ -112,3 +112,14 @@ describe("a backup that uploads", () => {
     expect(world.running).toEqual(["db on n2"]);
   });
 });
+
+test("a drain moves a set that awaits the return of its standby, and stops no task before", async () => {
+  const site = await StandbyWorld.start();
+  const { world } = site;
+  await world.setAvailability(N1, "drain");
+  await world.pass(20);
+  expect([world.running, site.standby()]).toEqual([ON_N2, undefined]);
+  await world.setAvailability(N2, "drain");
+  await world.pass(5);
+  expect(world.running).toEqual(["db on n3", "web on n3"]);
+});

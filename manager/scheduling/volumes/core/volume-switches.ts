@@ -15,6 +15,7 @@ import { allSets, canHavePool, isPooled } from "./lookup/standby-sets.js";
 import { usersOf, volumesOfSlot } from "./lookup/volume-users.js";
 import { userOfTask } from "./model/mounts.js";
 import { isCommitted } from "./model/operation-kinds.js";
+import { nodesWithSnapshots } from "./model/snapshot-holders.js";
 import { currentCopy } from "./model/volume-state.js";
 
 /** The move stops the task, unless the drain's deadline comes first. */
@@ -30,14 +31,15 @@ export function awaitsSwitch(view: StoreView, task: Task, atMs: number): boolean
 
 /**
  * The nodes to which a drain of its primary may move the volume. Empty if the drain leaves it where it is. Only a volume that
- * has got a standby moves, because its services are then known to be able to run elsewhere.
+ * has or has had a standby moves, because its services are then known to be able to run elsewhere.
  */
 export function switchTargets(view: StoreView, volume: Volume): readonly Node[] {
   const copy = currentCopy(volume);
   if (volume.standby === undefined || copy === undefined || !isPooled(view, copy)) return [];
   // A move is without a standby from its commit to its end.
-  if (volume.standby.node === undefined && operationOf(view, volume.key)?.operation !== "move")
-    return [];
+  const isMoving = operationOf(view, volume.key)?.operation === "move";
+  const hasHadStandby = nodesWithSnapshots(view, volume.key).some(({ id }) => id !== copy.nodeId);
+  if (volume.standby.node === undefined && !isMoving && !hasHadStandby) return [];
   return otherPoolNodes(view, volume);
 }
 
