@@ -123,3 +123,14 @@ test("a drain moves a set that awaits the return of its standby, and stops no ta
   await world.pass(5);
   expect(world.running).toEqual(["db on n3", "web on n3"]);
 });
+
+test("a takeover leaves out a group whose service cannot start on the standby", async () => {
+  const site = await StandbyWorld.start();
+  const { world } = site;
+  await site.addService("once", { c: {} }, { RestartPolicy: { Condition: "none" } });
+  await world.pass(10);
+  await site.lose("n1");
+  await world.pass(10);
+  expect(world.running).toEqual(ON_N2);
+  expect(world.ports.find("n2", "c")).toBeUndefined();
+});

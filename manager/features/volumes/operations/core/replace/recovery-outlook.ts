@@ -149,7 +149,12 @@ function fromStandby(
   const [own = [], ...others] = groupsOfSet(view, key);
   const lacking = own.find((member) => !isReceived(member));
   if (lacking !== undefined) fail(describeIncomplete(lacking.key, standby));
-  const whole = others.filter((group) => group.every(isReceived) && !isBeingReplaced(view, group));
+  const whole = others.filter(
+    (group) =>
+      group.every(isReceived) &&
+      !isBeingReplaced(view, group) &&
+      !isRefusedAlone(view, group, standby),
+  );
   const volumes = [own, ...whole].flat().sort((a, b) => (a.key < b.key ? -1 : 1));
   const maxAgeMs = Math.min(...volumes.map((member) => member.standby?.maxAgeMs ?? Infinity));
   if (moment.takenAtMs + maxAgeMs < atMs)
@@ -161,6 +166,19 @@ function fromStandby(
     fail(`a user has cancelled the start of the standby of volume ${key}`);
   refuse(standbyRefusal(view, volumes));
   return { kind: "switches", nodeId: chooseTarget(view, intentOf(volumes), [standby]), volumes };
+}
+
+/** Such a group must not keep the rest of its set down. Volumes without a service go along with the others. */
+function isRefusedAlone(view: StoreView, group: readonly Volume[], standby: Node): boolean {
+  if (slotsOf(view, group).length === 0) return false;
+  try {
+    refuse(standbyRefusal(view, group));
+    chooseTarget(view, intentOf(group), [standby]);
+    return false;
+  } catch (error) {
+    if (error instanceof ClusterError) return true;
+    throw error;
+  }
 }
 
 function describeMissing(volume: Volume): string {
