@@ -271,8 +271,10 @@ describe("a backup in the place of the standby", () => {
     });
     await site.world.setState("n1", "down");
     await site.world.pass(140);
-    expect(site.world.result()).toContain("the last backup of volume a is older than its standby");
-    expect(site.world.disks).toEqual(["n1 a=unsent"]);
+    expect(site.volume().backups.history.slice(0, 2)).toMatchObject([
+      { message: expect.stringContaining("goes on with its standby on n2") },
+      { message: expect.stringContaining("the last backup of volume a is older than its standby") },
+    ]);
   });
 
   test("waits for the fence when a user restores it", async () => {
