@@ -214,6 +214,26 @@ describe("a rollback", () => {
     expect(project.takeEvents()).toEqual(["end app:2 on n1", "start app:1 on n1"]);
   });
 
+  test("that fails before the turn of a stopped service starts it nevertheless", async () => {
+    const compose = (version: number): string =>
+      file(`app:${version}`)
+        .replace("image: db,", `image: "db:${version}", ${CHECK},`)
+        .replace("[db]", "{ db: { condition: service_healthy } }");
+    await run(compose(1));
+    await release(compose(2));
+    const { swarm } = project.shop;
+    project.onStart.set("db:1", () => queueMicrotask(() => void swarm.report("n1", {}, "down")));
+    const { stderr } = await swarm.skep("rollback -p myshop --restore-data --timeout 5s");
+    expect(stderr).toContain("db (healthy)");
+    project.onStart.clear();
+    await swarm.report("n1", {}, "ready");
+    await swarm.clock.advance(MINUTE_MS);
+    expect(project.takeEvents().filter((event) => event.includes("app"))).toEqual([
+      "end app:2 on n1",
+      "start app:1 on n1",
+    ]);
+  });
+
   test("refuses to restore without a snapshot, and for an operator", async () => {
     await run();
     project.ports.refuse("snapshot");

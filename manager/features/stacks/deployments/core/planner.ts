@@ -6,7 +6,7 @@ import type { LogLine } from "../../../../../shared/docker-api/operation.js";
 import { ClusterError } from "../../../../../shared/errors/cluster-error.js";
 import { shortName } from "../../../../../shared/model/stack.js";
 import type { DeploymentFailure } from "../../../../../shared/records/deployment.js";
-import { fail } from "../../../../leader/operations/core/step.js";
+import { fail, firstStep } from "../../../../leader/operations/core/step.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { planSecondTry } from "./blame.js";
@@ -46,8 +46,9 @@ export function planDeploymentStep(
   if (plan === undefined) return planDryRun(input);
   const staged = { ...input, plan, seen };
   if (input.epoch !== epochOf(view))
-    return endEarly(staged, { outcome: "interrupted", message: RESTORED });
-  if (state.failure !== undefined) return endAfterFailure(staged, state.failure);
+    return startStopped(staged) ?? endEarly(staged, { outcome: "interrupted", message: RESTORED });
+  if (state.failure !== undefined)
+    return startStopped(staged) ?? endAfterFailure(staged, state.failure);
   try {
     return advance(staged);
   } catch (error) {
@@ -143,6 +144,29 @@ function describeCancellation({ operation, plan, state }: StageInput): string {
     : `interrupted before these were deployed: ${[...new Set(left)].join(", ")}`;
 }
 
+/** A service that was stopped for a restore gets no task without a write. So it is written before an early end, out of its turn. */
+function startStopped(input: StageInput): DeploymentStep | undefined {
+  const { plan, results, state } = input;
+  const stopped = stagedServices(plan.stages).filter(({ name }) => state.stopped?.includes(name));
+  return firstStep(stopped, (service) => {
+    try {
+      const step = deploy(input, service);
+      const result = step.kind === "change" ? results.get(step.name ?? "") : undefined;
+      return result?.error?.isRefusal === true ? undefined : step;
+    } catch (error) {
+      if (error instanceof ClusterError) return undefined;
+      throw error;
+    }
+  });
+}
+
+/** The write of such a service was refused, or the rollback was to remove it. */
+function describeStopped({ state, view }: StageInput): string[] {
+  return (state.stopped ?? [])
+    .filter((name) => view.serviceByName(name) !== undefined)
+    .map((name) => `${name} stays stopped: \`skep service update --force ${name}\` starts it`);
+}
+
 function endAfterFailure(input: StageInput, failure: DeploymentFailure): DeploymentStep {
   const read = input.results.get("last lines");
   if (read === undefined)
@@ -155,7 +179,8 @@ function endEarly(
   ending: DeploymentEnding & { readonly message: string },
 ): DeploymentStep {
   const unfinished = unfinishedSwitch(input);
-  const message = [ending.message, ...(unfinished?.lines ?? [])].join("\n").trim();
+  const lines = [ending.message, ...(unfinished?.lines ?? []), ...describeStopped(input)];
+  const message = lines.join("\n").trim();
   return {
     kind: "change",
     rows: serviceRows(input.operation),
