@@ -85,6 +85,7 @@ describe("the undo", () => {
       "",
       "app",
     ],
+    ["the new version fetches its work itself", "sick", [CHECK, UPLOADS], "", "app"],
     ["another service goes on", "sick", undefined, "bot: { image: bot, depends_on: [db] }", "bot"],
   ])("leaves the data if %s, and offers the snapshot", async (_, image, keys, others, name) => {
     await run(file("app:1", keys, others));

@@ -76,9 +76,13 @@ export function frontServices(view: StoreView, stack: string, { Source }: Releas
   });
 }
 
+function hasAddress({ frame }: Service): boolean {
+  return isRouted(frame) || (frame.EndpointSpec?.Ports ?? []).length > 0;
+}
+
 function isExposed(view: StoreView, service: Service): boolean {
-  const { frame, id, revision } = service;
-  if (isRouted(frame) || (frame.EndpointSpec?.Ports ?? []).length > 0) return true;
+  const { id, revision } = service;
+  if (hasAddress(service)) return true;
   const template = view.revision(id, revision)?.template ?? {};
   const networks = overlayTargets(template);
   if (networks.length < (template.Networks ?? []).length) return true;
@@ -108,9 +112,11 @@ function mayHaveServedSince(view: StoreView, service: Service, sequence: number)
 }
 
 /** The cluster sends connections to a task only after the leader has stored that it is ready. */
-function mayHaveServed(view: StoreView, { frame }: Service, task: Task): boolean {
+function mayHaveServed(view: StoreView, service: Service, task: Task): boolean {
   if (task.ranAtMs !== undefined) return true;
   if (!isPlaced(task) || task.desired === "ready" || task.status.state === "rejected") return false;
+  // A worker fetches its work itself, also while its check fails.
+  if (!hasAddress(service)) return true;
   const { routePorts, template = {} } = view.revision(task.serviceId, task.revision) ?? {};
   const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
   const isChecked = test !== "NONE" || readinessCheck(template, routePorts) !== undefined;
@@ -118,7 +124,7 @@ function mayHaveServed(view: StoreView, { frame }: Service, task: Task): boolean
   const isReachedDirectly =
     task.holdId !== undefined ||
     overlayTargets(template).length < (template.Networks ?? []).length ||
-    frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host") === true;
+    service.frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host") === true;
   return !isChecked || isReachedDirectly;
 }
 
