@@ -108,6 +108,24 @@ describe("the undo", () => {
     expect(current()).toContain("n1 data=migrated");
   });
 
+  test.each([
+    ["files:/files", "myshop_files"],
+    ["/srv/files:/files", "/srv/files"],
+  ])("leaves the data if the snapshot lacks %s", async (mount, source) => {
+    const compose = (image: string): string =>
+      file(image, [CHECK, PORT, `volumes: [${mount}]`]).replace(
+        "uploads: {}",
+        "files: { x-standby: false }",
+      );
+    await run(compose("app:1"));
+    const { stderr } = await project.shop.deploy(compose("sick"));
+    expect(stderr).toContain(`because the snapshot lacks ${source}.`);
+    expect(current()).toContain("n1 data=migrated");
+    expect(await project.shop.output("rollback -p myshop --restore-data 1")).toContain(
+      `It lacks ${source}, where nothing was taken back.`,
+    );
+  });
+
   test("leaves the data if the new version was ready for a moment", async () => {
     await run();
     const { hosts, clock } = project.shop.swarm;

@@ -4,6 +4,7 @@
  */
 import type { Release } from "../../../../../../shared/docker-api/release.js";
 import { isBackupHelper } from "../../../../../../shared/model/backup.js";
+import { writtenSources } from "../../../../../../shared/model/hand-overs.js";
 import { overlayTargets } from "../../../../../../shared/model/network.js";
 import { readinessCheck } from "../../../../../../shared/model/readiness.js";
 import { hasMembers } from "../../../../../../shared/model/replicated-volumes.js";
@@ -13,9 +14,11 @@ import { type Service, serviceName } from "../../../../../../shared/model/servic
 import { shortName, STACK_LABEL } from "../../../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../../shared/model/task-state.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
 import { historyLimit } from "../../../../../orchestration/orchestrator/core/reap.js";
 import { groupBySlot } from "../../../../../orchestration/orchestrator/core/slot.js";
 import { usersOf } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { mountedName } from "../../../../../scheduling/volumes/core/model/mounts.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
@@ -55,11 +58,31 @@ export function reasonToKeepData(
   const replicated = servicesOf(view, stack).find(hasMembers);
   if (replicated !== undefined)
     return `the snapshot lacks the data of ${shortName(stack, serviceName(replicated.frame))}`;
+  const volumes = copies.map(({ volume }) => volume);
+  const [lacking] = sourcesBeside(view, stack, volumes);
+  if (lacking !== undefined) return `the snapshot lacks ${lacking}`;
   const service = frontServices(view, stack, release).find((front) =>
     mayHaveServedSince(view, front, sequence),
   );
   const name = servedBy ?? (service && serviceName(service.frame));
   return name && `${shortName(stack, name)} may have served since`;
+}
+
+/** Lists the other volumes and directories to which the stack writes. After a restore, they would be ahead of these. */
+export function sourcesBeside(
+  view: StoreView,
+  stack: string,
+  volumes: readonly Volume[],
+): string[] {
+  const names = new Set(volumes.map(({ name }) => name));
+  const written = servicesOf(view, stack).flatMap((service) => {
+    const sources = writtenSources(view.revision(service.id, service.revision)?.template);
+    const slots = new Set(view.tasksOfService(service.id).map(({ slot }) => slot));
+    return [...slots].flatMap((slot) =>
+      sources.map((source) => mountedName(source, { service, slot }, undefined) ?? source),
+    );
+  });
+  return [...new Set(written)].filter((name) => !names.has(name)).sort();
 }
 
 /**

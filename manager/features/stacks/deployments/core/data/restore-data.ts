@@ -29,7 +29,7 @@ import {
 import { imageChecks } from "../image-check.js";
 import { liveTasksOf, untilMigrated, untilStopped } from "../live-tasks.js";
 import { type RestoreStage, type Stage, stagedServices } from "../stage.js";
-import { frontServices, reasonToKeepData } from "./may-have-served.js";
+import { frontServices, reasonToKeepData, sourcesBeside } from "./may-have-served.js";
 import { untilFree } from "./move-volumes.js";
 
 /** The stopped services wait this long for the others, such as their database, to start on the restored data. */
@@ -215,8 +215,11 @@ function planReverts(input: StageInput, stage: RestoreStage): DeploymentStep {
 
 function finish(input: StageInput, { copies, isUndo, release }: RestoreStage): DeploymentStep {
   const keys = copies.map(({ key }) => key);
+  const volumes = keys.map((key) => volumeOf(input.view, key));
+  const lacking = sourcesBeside(input.view, input.operation.Subject, volumes).join(", ");
+  const limit = lacking === "" ? "" : ` It lacks ${lacking}, where nothing was taken back.`;
   const cause = isUndo ? ", because nothing has served since" : "";
-  const Data = `The data of ${keys.join(", ")} has returned to the snapshot before release ${release}${cause}. The newer data is kept: see \`skep volume ls\`.`;
+  const Data = `The data of ${keys.join(", ")} has returned to the snapshot before release ${release}${cause}.${limit} The newer data is kept: see \`skep volume ls\`.`;
   return nextStage(input, { data: { release: { Data, Migrations: [] } } });
 }
 
