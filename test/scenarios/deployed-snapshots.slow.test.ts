@@ -1,7 +1,11 @@
 // A snapshot precedes a release of a stack whose volumes have a standby, and an undo or a rollback restores it.
 import { beforeEach, describe, expect, test } from "vitest";
 
+import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
+import { putRepository } from "../../manager/features/volumes/records/write-volumes.js";
+import { repositoryFacts } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
+import { seededRandom } from "../../shared/ports/random.js";
 import { DataProject } from "../backups/data-project.js";
 import { runAdvice } from "../setup/advice.js";
 
@@ -336,6 +340,35 @@ describe("a deployment that adds a standby", () => {
       expect.anything(),
       expect.stringMatching(/^2 succeeded/),
     ]);
+  });
+
+  test("waits for a backup that is in the way", async () => {
+    const compose = (standby: boolean): string =>
+      file("app:1", undefined, "", standby).replace(
+        "data: {}",
+        "data: { x-backup: { schedule: '@yearly' } }",
+      );
+    await run(compose(false));
+    const { api, clock } = project.shop.swarm;
+    const settings = { repository: "/backups", image: "restic", schedule: "@yearly", keep: "1" };
+    await api.store.update((tx) =>
+      putRepository(tx, { ...repositoryFacts(tx.view), settings, listedEpoch: 0 }),
+    );
+    project.ports.during("upload", () => new Promise<void>((end) => clock.after(90_000, end)));
+    const request = { operation: "backup" as const, volumes: ["myshop_data"] };
+    await api.store.update((tx) => beginOperation(tx, request, seededRandom("backup")));
+    const { stderr, stdout } = await project.shop.deployed(compose(true));
+    expect(project.ports.awaitedCalls).toEqual([]);
+    expect(stdout + stderr).toContain("myshop_data: converted for its standby");
+  });
+
+  test("warns of a minimum that forbids the conversion, and does not wait for ever", async () => {
+    const keys = [CHECK, PORT, UPLOADS, "x-min-available: 1"];
+    await run(file("app:1", keys, "", false));
+    const { status, stderr } = await project.shop.deploy(file("app:1", keys));
+    const reason = "service myshop_app needs 1 ready task, and has 1";
+    expect(stderr).toContain(`its conversion must stop a task, but ${reason}`);
+    expect([status, stderr]).toEqual([1, expect.stringContaining("conversion has not begun")]);
   });
 
   test("fails without an undo if the conversion fails", async () => {

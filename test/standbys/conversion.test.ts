@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import { standbyOutlook } from "../../manager/features/volumes/operations/core/standbys/standby-outlook.js";
+import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { setOf } from "../../manager/scheduling/volumes/core/lookup/standby-sets.js";
 import { VOLUMES } from "../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
@@ -75,7 +76,8 @@ test("a conversion without room fails before it stops anything, and takes no oth
 test("a conversion waits for a task that the service can spare", async () => {
   const site = await RecordsWorld.start("a");
   await site.label("db", { ...asking("a"), "skep.min-available": "1" });
-  expect(site.world.result()).toMatch(/^waiting: /);
+  expect(allOperations(site.world.view)).toEqual([]);
+  expect(standbyOutlook(site.world.view, "a")).toContain("needs 1 ready task");
   expect(site.world.ports.calls).not.toContain("task shutdown on n1");
 });
 

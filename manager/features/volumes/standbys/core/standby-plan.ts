@@ -26,6 +26,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
 import { roomRefusal } from "../../operations/core/nodes/service-fit.js";
 import { isNeededForQuorum } from "../../operations/core/standbys/choose-standby.js";
+import { minimumRefusal } from "../../operations/core/standbys/convert.js";
 
 /** How many hosts a warning describes. */
 const HOSTS_SHOWN = 3;
@@ -121,10 +122,7 @@ function describeGain(
   const isAsked = (name: string): boolean =>
     services.some(({ frame }) => standbyPolicyOf(frame.Labels, name));
   const converted = gained.filter((name) =>
-    volumesNamed(view, name).some((volume) => {
-      const copy = currentCopy(volume);
-      return copy !== undefined && !isPooled(view, copy);
-    }),
+    volumesNamed(view, name).some((volume) => isPlain(view, volume)),
   );
   const stopped = services.filter((service) =>
     sourcesOf(view, service).some((source) => converted.includes(source)),
@@ -154,7 +152,22 @@ function obstaclesOf(view: StoreView, group: StandbyGroup): string[] {
     if (RestartPolicy?.Condition !== "none" || isJob(service.frame)) return [];
     return `${name} cannot start on a standby, because its restart policy never restarts it.`;
   });
-  return reason === undefined ? ofServices : [ofHosts, ...ofServices];
+  return [...(reason === undefined ? [] : [ofHosts]), ...ofServices, ...ofMinimums(view, group)];
+}
+
+function ofMinimums(view: StoreView, { names }: StandbyGroup): string[] {
+  return names.flatMap((name) => {
+    const reason = volumesNamed(view, name)
+      .filter((volume) => isPlain(view, volume))
+      .map((volume) => minimumRefusal(view, [volume]))
+      .find((refusal) => refusal !== undefined);
+    return reason === undefined ? [] : `volume "${name}" gets no standby for now: ${reason}.`;
+  });
+}
+
+function isPlain(view: StoreView, volume: Volume): boolean {
+  const copy = currentCopy(volume);
+  return copy !== undefined && !isPooled(view, copy);
 }
 
 function hostObstacle(view: StoreView, group: StandbyGroup): string | undefined {

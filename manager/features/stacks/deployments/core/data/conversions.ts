@@ -4,6 +4,7 @@
  */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
+import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../../../shared/model/service.js";
 import { STANDBY_FORMAT } from "../../../../../../shared/model/standby/replication.js";
 import { standbyPolicyOf } from "../../../../../../shared/model/standby/standby-policy.js";
@@ -58,14 +59,17 @@ export function conversionStages(view: StoreView, specs: readonly ServiceSpec[])
 export function planConversions(input: StageInput, added: readonly string[]): DeploymentStep {
   const { operation, state, view } = input;
   const mounts = standbyMounts(view, operation.Subject);
-  const isPending = ({ volume }: StandbyMount): boolean => needsConversion(view, volume);
+  const pending = mounts.filter(({ volume }) => needsConversion(view, volume));
   if (state.awaitsConversions !== true)
-    return mounts.some(isPending)
+    return pending.length > 0
       ? { kind: "change", state: { awaitsConversions: true } }
       : nextStage(input);
   const waiting =
     firstStep(mounts, ({ volume }) => untilEnded(input, volume)) ??
-    untilBegun(input, mounts.filter(isPending));
+    firstStep(pending, (mount) =>
+      added.includes(mount.source) ? untilBackedUp(input, mount.volume) : undefined,
+    ) ??
+    untilBegun(input, pending);
   if (waiting !== undefined) return waiting;
   const problems = new Set<string>();
   let isAsked = false;
@@ -99,6 +103,16 @@ function untilEnded(input: StageInput, { key }: Volume): DeploymentStep | undefi
   const running = blockingOperationOf(input.view, key);
   if (running?.by !== "standby") return undefined;
   return waitForOperation(input, `converting ${key} for its standby`, running);
+}
+
+/** A backup may begin by its schedule at any time, and the conversion follows it. */
+function untilBackedUp(input: StageInput, { key }: Volume): DeploymentStep | undefined {
+  return firstStep(groupOf(input.view, key), (member) => {
+    const running = blockingOperationOf(input.view, member.key);
+    if (running?.operation !== "backup" && running?.operation !== "verify") return undefined;
+    const what = `the ${operationNoun(running.operation)} of ${member.key}`;
+    return waitForOperation(input, what, running);
+  });
 }
 
 /** After a failure, the next attempt is minutes away. */

@@ -6,6 +6,7 @@ import { operationNoun } from "../../../../../../shared/model/operation-noun.js"
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
+import { minimumViolations } from "../../../../../orchestration/orchestrator/core/availability.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import {
   blockingOperationOf,
@@ -13,6 +14,7 @@ import {
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
+import { tasksOn } from "../../../../../scheduling/volumes/core/volume-stops.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { homeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
@@ -65,19 +67,38 @@ export function conversionRefusal(
   group: readonly Volume[],
   home: Node,
 ): string | undefined {
+  const obstacle = conversionObstacle(view, group, home);
+  if (obstacle !== undefined) return obstacle;
+  for (const { key } of group) {
+    const running = blockingOperationOf(view, key);
+    if (running) return `a ${operationNoun(running.operation)} of ${key} is running`;
+  }
+  return isChanging(view, group) ? "its services are starting or being deployed" : undefined;
+}
+
+/** The refusals that do not end by themselves. */
+export function conversionObstacle(
+  view: StoreView,
+  group: readonly Volume[],
+  home: Node,
+): string | undefined {
   const name = `node ${nodeHostname(home)}`;
   const unusable = poolRefusal(home);
   if (unusable !== undefined) return unusable;
   if (home.status.state !== "ready") return `${name} is not connected`;
   if (isInMaintenance(view, home)) return `${name} is in maintenance`;
   for (const volume of group) {
-    const running = blockingOperationOf(view, volume.key);
-    if (running) return `a ${operationNoun(running.operation)} of ${volume.key} is running`;
     if (mayBeOutdated(view, volume)) return "the restored state still awaits a node";
     if (volume.copies.length > 0 && homeOf(view, volume)?.id !== home.id)
       return `its services also use the volume ${volume.key}, which is not on ${name}`;
   }
-  return isChanging(view, group) ? "its services are starting or being deployed" : undefined;
+  return minimumRefusal(view, group);
+}
+
+export function minimumRefusal(view: StoreView, group: readonly Volume[]): string | undefined {
+  const keys = group.map(({ key }) => key);
+  const [violation] = minimumViolations(view, tasksOn(view, keys));
+  return violation && `its conversion must stop a task, but ${violation}`;
 }
 
 /** A deployment would blame its release for the stop, until it asks for it. A first start may be amid its set-up of the data. */

@@ -13,7 +13,10 @@ import type {
 } from "../../../../../../shared/records/volume-operation.js";
 import { fail, firstStep, waitUpTo, within } from "../../../../../leader/operations/core/step.js";
 import { minimumViolations } from "../../../../../orchestration/orchestrator/core/availability.js";
-import type { Replacement } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
+import {
+  isConversion,
+  type Replacement,
+} from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { isBoundByMinimums, tasksOn } from "../../../../../scheduling/volumes/core/volume-stops.js";
 import { isOnDownNode } from "../../../../../store/core/task-counts.js";
 import type { StoreView } from "../../../../../store/core/view.js";
@@ -21,8 +24,8 @@ import { homeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { change, orderEffect, perform, type Run, type Step } from "../step.js";
 import { copyParts, makeRoom, type RunWithParts } from "./parts.js";
 
-/** Only a few backups run at once, so one that waits delays those of other services. */
-const BACKUP_WAIT_MS = 10 * MINUTE_MS;
+/** Only a few backups run at once, so one that waits delays those of other services. A conversion delays the backups of its volumes. */
+const WAIT_MS = 10 * MINUTE_MS;
 
 /** Stops the tasks, copies for the last time, and then plans `finish`, all within the limit. */
 export function whileStopped(
@@ -65,7 +68,7 @@ function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
     return undefined;
   const [reason] = minimumViolations(view, tasks);
   if (reason === undefined) return change({ operation: { ...operation, claimed: volumes } });
-  const limitMs = operation.operation === "backup" ? BACKUP_WAIT_MS : Infinity;
+  const limitMs = operation.operation === "backup" || isConversion(operation) ? WAIT_MS : Infinity;
   return (
     waitUpTo(run, "spare task", limitMs, `waiting: ${reason}`) ??
     fail(`its tasks cannot be stopped: ${reason}`)
