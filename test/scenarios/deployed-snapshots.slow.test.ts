@@ -318,6 +318,19 @@ describe("the snapshot", () => {
     expect(current()).toContain("n1 data=migrated");
   });
 
+  test("gives way to a full pool, although its volume's record does not change", async () => {
+    const { swarm } = project.shop;
+    await run();
+    await project.shop.deployed(file("app:2"));
+    await swarm.clock.advance(20 * MINUTE_MS);
+    await project.elect();
+    await swarm.clock.advance(MINUTE_MS);
+    expect(kept()).toHaveLength(1);
+    await swarm.report("n1", { Pool: { Room: "full" } });
+    await swarm.clock.advance(MINUTE_MS);
+    expect(kept()).toEqual([]);
+  });
+
   test("is listed, and is no copy that a plain revert would take", async () => {
     await run();
     await project.shop.deployed(file("app:2"));

@@ -31,7 +31,10 @@ export function allSubjects(view: StoreView, unclosed: readonly string[]): Subje
 function needsPlanner({ backups, copies, policy }: Volume): boolean {
   if (policy !== undefined || backups.plan !== undefined || backups.archive !== undefined)
     return true;
-  return copies.some(({ renameTo, role }) => renameTo !== undefined || role === "scratch");
+  // The snapshots of releases give way when a node reports that its pool fills.
+  return copies.some(
+    ({ renameTo, role, snapshot }) => (renameTo ?? snapshot) !== undefined || role === "scratch",
+  );
 }
 
 export function affectedSubjects(
