@@ -52,6 +52,33 @@ test("a first transfer is no problem, unless it fails", async () => {
   expect(await openAfter(world, 2)).toMatchObject([{ Kind: "standby.late" }]);
 });
 
+test("a whole copy whose lease does not come into force is a missing standby", async () => {
+  await using world = await watched();
+  const Received = { CopyID: world.copyId("shop_data") };
+  await world.swarm.report("n2", { Replications: { shop_data: { HasSnapshots: true, Received } } });
+  expect(await openAfter(world, 7)).toMatchObject([
+    { Kind: "standby.missing", Cause: expect.stringContaining("lease") },
+  ]);
+});
+
+test("a conversion that is refused is a problem within minutes, also beside a drained manager", async () => {
+  await using world = await StandbySwarm.start();
+  await world.swarm.skep("node update --availability drain manager1");
+  await world.deploy(shop("x-standby: true", { db: "x-min-available: 1" }), "--detach");
+  world.swarm.keepProblems();
+  expect(await openAfter(world, 7)).toMatchObject([
+    { Kind: "standby.missing", Cause: expect.stringContaining("needs 1 ready task") },
+  ]);
+});
+
+test("a current standby is a problem if its takeover would be refused", async () => {
+  await using world = await watched();
+  await world.deploy(shop("x-standby: true", { db: 'restart: "no"' }), "--detach");
+  expect(await openAfter(world, 7)).toMatchObject([
+    { Kind: "standby.missing", Cause: expect.stringContaining("shop_db is not restarted") },
+  ]);
+});
+
 test("a missing standby and a failed conversion name their causes", async () => {
   await using world = await StandbySwarm.start();
   await world.swarm.report("n1", { Pool: { Unavailable: "install btrfs-progs" } });

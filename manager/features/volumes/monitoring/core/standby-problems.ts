@@ -2,7 +2,7 @@
 import { formatDuration } from "../../../../../shared/core/format-duration.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../../shared/core/time.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
-import { nodeHostname } from "../../../../../shared/model/node.js";
+import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
@@ -10,7 +10,7 @@ import type { Finding, RuleInput } from "../../../../monitoring/problems/core/fi
 import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
 import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { allSets } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { allSets, replicationReport } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import {
   currentCopy,
   currentNode,
@@ -18,7 +18,7 @@ import {
 import type { StoreView } from "../../../../store/core/view.js";
 import { slotsOf } from "../../operations/core/copies.js";
 import { recoveryOf } from "../../operations/core/replace/recovery-outlook.js";
-import { isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
+import { hasSnapshots, isInMaintenance } from "../../operations/core/standbys/choose-standby.js";
 import { failedConversions, needsConversion } from "../../operations/core/standbys/convert.js";
 import {
   type StandbyState,
@@ -106,7 +106,18 @@ function judge(
   if (!("node" in state)) return missing(view, volume, names, state);
   if (state.obstacle !== undefined)
     return missing(view, volume, names, { kind: "none", reason: state.obstacle });
+  if (lacksOnlyLease(volume, state)) {
+    const reason = `its copy on ${nodeHostname(state.node)} is complete, but the lease of its primary is not in force`;
+    return missing(view, volume, names, { kind: "none", reason });
+  }
   return state.kind === "current" ? undefined : late(view, volume, { names, nowMs }, state);
+}
+
+/** The first transfer has ended, so its hours no longer apply. */
+function lacksOnlyLease(volume: Volume, { error, kind, node }: WithNode): boolean {
+  const { Received } = replicationReport(node, volume.key) ?? {};
+  if (kind !== "copying" || error !== undefined || Received === undefined) return false;
+  return Received.CopyID === currentCopy(volume)?.id;
 }
 
 function missing(
@@ -116,7 +127,10 @@ function missing(
   { kind, reason }: Exclude<StandbyState, WithNode>,
 ): Details {
   const others = view.nodes().filter(({ id }) => id !== currentCopy(volume)?.nodeId);
-  const waitMs = others.some((node) => isInMaintenance(view, node)) ? MAINTENANCE_MS : MISSING_MS;
+  const mayReturn = (node: Node): boolean =>
+    isInMaintenance(view, node) &&
+    (hasSnapshots(node, volume) || node.id === volume.standby?.node?.id);
+  const waitMs = others.some(mayReturn) ? MAINTENANCE_MS : MISSING_MS;
   return {
     kind: "standby.missing",
     severity: "warning",

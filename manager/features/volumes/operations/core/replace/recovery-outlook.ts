@@ -266,7 +266,7 @@ function copyRefusal(view: StoreView, volume: Volume): string | undefined {
   return undefined;
 }
 
-function serviceRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
+export function serviceRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
   const slots = slotsOf(view, volumes);
   const global = slots.find(({ slot }) => typeof slot !== "number");
   if (global)

@@ -9,7 +9,9 @@ import { isConversion } from "../../../../../scheduling/volumes/core/model/opera
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
-import { homeOf } from "../copies.js";
+import { homeOf, slotsOf } from "../copies.js";
+import { imageRefusal } from "../nodes/service-fit.js";
+import { serviceRefusal } from "../replace/recovery-outlook.js";
 import {
   candidates,
   chooseStandby,
@@ -34,7 +36,8 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
   const { node: recorded } = volume.standby;
   if (recorded !== undefined) {
     const node = view.node(recorded.id);
-    return node ? standbyRefusal(view, set, node) : `node ${recorded.hostname} was removed`;
+    if (node === undefined) return `node ${recorded.hostname} was removed`;
+    return standbyRefusal(view, set, node) ?? startRefusal(view, groupOf(view, key));
   }
   const copy = currentCopy(volume);
   if (copy === undefined) return "no node has a current copy of it";
@@ -54,6 +57,12 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
   if (running !== undefined && running.operation !== "backup" && running.operation !== "verify")
     return `a ${operationNoun(running.operation)} of it is running`;
   return describeChoice(view, set);
+}
+
+/** A takeover refuses these on any node. A volume without services has nothing to start. */
+function startRefusal(view: StoreView, group: readonly Volume[]): string | undefined {
+  if (slotsOf(view, group).length === 0) return undefined;
+  return serviceRefusal(view, group) ?? imageRefusal(view, group);
 }
 
 function describeChoice(view: StoreView, set: readonly Volume[]): string {

@@ -2,6 +2,7 @@
 import { isDown, type Node } from "../../../../../../shared/model/node.js";
 import { standbyPolicyOf } from "../../../../../../shared/model/standby/standby-policy.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
+import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
   replicationReport,
@@ -15,11 +16,11 @@ import {
 } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentNode } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { homeOf } from "../copies.js";
-import { poolRefusal } from "../nodes/pool-fit.js";
 import { isInMoment, reportedMoment } from "../steps/standby-moment.js";
-import { chooseStandby, isInMaintenance } from "./choose-standby.js";
-import { failedConversions, needsConversion } from "./convert.js";
+import { chooseStandby } from "./choose-standby.js";
+import { conversionObstacle, failedConversions, needsConversion } from "./convert.js";
 import { standbyOutlook } from "./standby-outlook.js";
 
 export type StandbyState = WithoutNode | WithNode;
@@ -76,8 +77,9 @@ function isPreparing(view: StoreView, volume: Volume): boolean {
   if (isConversion(operationOf(view, volume.key))) return true;
   const home = currentNode(view, volume);
   if (home?.status.state !== "ready" || volume.standby?.node !== undefined) return false;
+  if (mayBeOutdated(view, volume)) return false;
   if (!needsConversion(view, volume))
     return chooseStandby(view, setOf(view, volume.key)) !== undefined;
-  const canBegin = poolRefusal(home) === undefined && !isInMaintenance(view, home);
+  const canBegin = conversionObstacle(view, groupOf(view, volume.key), home) === undefined;
   return canBegin && failedConversions(volume).length === 0;
 }
