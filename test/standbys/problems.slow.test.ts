@@ -164,6 +164,15 @@ test("the remedy of a standby that is too old begins its takeover, which is anno
   expect(messages).toEqual(["A standby has taken over from a lost host: it goes on"]);
 });
 
+test("a copy that its engine has lost is not blamed on a restored state or a lost host", async () => {
+  await using world = await watched();
+  await world.swarm.report("n1", { Volumes: {}, VolumeDetails: {} });
+  const [problem] = await openAfter(world, 2);
+  expect(problem?.Kind).toBe("standby.waiting");
+  expect(problem?.Cause).toContain("the engine of n1 no longer has the volume shop_data");
+  expect(`${problem?.Cause} ${problem?.Remedy}`).not.toMatch(/restored state|is lost|it back/);
+});
+
 test("the kept copy of a former primary is a problem once it is back, until it is removed", async () => {
   await using world = await watched();
   const { swarm } = world;

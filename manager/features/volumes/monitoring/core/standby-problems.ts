@@ -10,7 +10,10 @@ import type { Finding, RuleInput } from "../../../../monitoring/problems/core/fi
 import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
 import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { allSets, replicationReport } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import {
+  allSets,
+  replicationReport,
+} from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import {
   currentCopy,
   currentNode,
@@ -180,7 +183,12 @@ function notStarted(view: StoreView, volume: Volume, { names, nowMs }: Loss): De
   const primary = currentNode(view, volume);
   const host = currentCopy(volume)?.hostname ?? "";
   const isTooOld = nowMs - moment.takenAtMs > (volume.standby?.maxAgeMs ?? Infinity);
-  const subject = `Host ${host} is lost, and the standby of the ${names} on ${nodeHostname(moment.node)} is not started`;
+  const isMissing = currentCopy(volume)?.doubt === "missing";
+  const loss = isMissing ? `A copy on ${host} is missing` : `Host ${host} is lost`;
+  const repair = isMissing
+    ? `If the Docker engine of ${host} has lost its disk, or the volume has moved to a host that is away, return that one`
+    : `If ${host} can return soon, bring it back`;
+  const subject = `${loss}, and the standby of the ${names} on ${nodeHostname(moment.node)} is not started`;
   const command = standbyCommand(view, volume);
   return {
     kind: "standby.waiting",
@@ -188,7 +196,7 @@ function notStarted(view: StoreView, volume: Volume, { names, nowMs }: Loss): De
     cause: isTooOld
       ? `${subject}, because it is ${describeAge(moment.takenAtMs, nowMs)}`
       : `${subject}: ${recovery.reason}`,
-    remedy: `If ${host} can return soon, bring it back, which loses nothing. To go on without what the standby lacks, ${isTooOld ? "" : "remove that cause, or "}run ${command}.`,
+    remedy: `${repair}, which loses nothing. To go on without what the standby lacks, ${isTooOld || isMissing ? "" : "remove that cause, or "}run ${command}.`,
     ...(primary && isInMaintenance(view, primary) && { opensAfterMs: MAINTENANCE_MS }),
   };
 }

@@ -256,8 +256,13 @@ function fenceRefusal(view: StoreView, volume: Volume): string | undefined {
 function copyRefusal(view: StoreView, volume: Volume): string | undefined {
   const { copies, key, standby } = volume;
   if (hasOptions(view, volume)) return describeOptions(key);
+  const current = currentCopy(volume);
+  const isMissing = current?.doubt === "missing";
+  // A copy with a standby is marked as missing in any state, and others only in a restored one.
+  if (isMissing && standby?.node?.copyId === current.id && !mayBeOutdated(view, volume))
+    return `the engine of ${current.hostname} no longer has the volume ${key}`;
   // With a standby, every lost or drained host since the state was saved has changed the volume's node.
-  if (currentCopy(volume)?.doubt === "missing" || (standby && mayBeOutdated(view, volume)))
+  if (isMissing || (standby && mayBeOutdated(view, volume)))
     return `volume ${key} may have moved to another host since the restored state was saved`;
   // A spare has never been replaced, so it may be newer than any backup.
   const spare = copies.find((copy) => isSpare(volume, copy));
