@@ -63,6 +63,20 @@ describe("a deployment", () => {
     );
   });
 
+  test("warns of a service that is never restarted only until it has finished", async () => {
+    await using world = await StandbySwarm.withStandby();
+    const compose = shop("x-standby: true", { db: 'restart: "no"' });
+    const warnings = async () => (await world.deploy(compose, "--plan")).stderr;
+    await world.deploy(compose, "--detach");
+    await world.swarm.clock.advance(MINUTE_MS);
+    expect(await warnings()).toContain("shop_db cannot start on a standby");
+    const { committed } = world.swarm.api.store;
+    for (const task of committed.tasksOfService(committed.serviceByName("shop_db")!.id))
+      if (task.status.state === "running") await world.swarm.hosts.end(task.id, 0);
+    await world.swarm.clock.advance(MINUTE_MS);
+    expect(await warnings()).not.toContain("cannot start on a standby");
+  });
+
   test("is refused while a manager has an earlier release", async () => {
     await using world = await StandbySwarm.start();
     const old = sampleNode({ id: "old", release: { Version: "0.5.0", StateFormat: 10 } });

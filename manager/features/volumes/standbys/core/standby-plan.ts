@@ -150,7 +150,10 @@ function obstaclesOf(view: StoreView, group: StandbyGroup): string[] {
       return `${name} cannot start on a standby, because it also needs the ${describeTie(tie)} of ${tie.hostname}. Keep these files in a named volume, or mount them read-only if every host has them.`;
     const { RestartPolicy } = view.revision(service.id, service.revision)?.template ?? {};
     if (RestartPolicy?.Condition !== "none" || isJob(service.frame)) return [];
-    return `${name} cannot start on a standby, because its restart policy never restarts it.`;
+    // A takeover asks only for the tasks that should run.
+    const tasks = view.tasksOfService(service.id);
+    if (tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired))) return [];
+    return `${name} cannot start on a standby until it has finished, because its restart policy never restarts it.`;
   });
   return [...(reason === undefined ? [] : [ofHosts]), ...ofServices, ...ofMinimums(view, group)];
 }
