@@ -2,12 +2,16 @@
 import type { BackupList } from "../../shared/docker-api/backups.js";
 import type { StackSummary } from "../../shared/docker-api/overview.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
+import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
 import type { ClusterVolume } from "../../shared/docker-api/volume.js";
 import type { ShownWebhook } from "../../shared/docker-api/webhook.js";
 import { docsCommand } from "../../shared/model/docs-command.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
+import { refusesStandby } from "../../shared/model/standby/standby-policy.js";
+import { standbyObstacle } from "../../shared/model/standby-obstacle.js";
 import { someOf } from "../../shared/model/verdict.js";
+import { localVolumes } from "../../shared/model/volumes/local-volumes.js";
 import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import type { MissingSafeguard } from "../features/feature.js";
 
@@ -16,6 +20,7 @@ export interface ClusterSetUp {
   readonly stacks: readonly StackSummary[];
   readonly backups: BackupList;
   readonly volumes: readonly ClusterVolume[] | undefined;
+  readonly services: readonly Service[] | undefined;
   readonly webhooks: readonly ShownWebhook[] | undefined;
   readonly routes: RouteList | undefined;
   readonly swarm: Swarm | undefined;
@@ -69,11 +74,17 @@ function soleCopies(copies: readonly ClusterVolume[]): ClusterVolume[] {
   return copies.filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1);
 }
 
-function missingStandbys({ hostCount, volumes = [] }: ClusterSetUp): MissingSafeguard | undefined {
+function missingStandbys(setUp: ClusterSetUp): MissingSafeguard | undefined {
+  const { hostCount, services, volumes = [] } = setUp;
+  if (services === undefined) return undefined;
+  const excluded = new Set(services.flatMap(volumesWithoutStandby));
   const waiting = soleCopies(volumes)
     .filter(({ Bound = [] }) => Bound.some((slot) => /\.\d+$/.test(slot)))
     .filter(
       ({ Recovery, Replicated, Standby }) => (Recovery ?? Replicated ?? Standby) === undefined,
+    )
+    .filter(
+      ({ Group = [], Name }) => ![Name, ...Group].some((key) => excluded.has(volumeNameOf(key))),
     )
     .map(({ Name }) => Name);
   if (hostCount < 2 || waiting.length === 0) return undefined;
@@ -81,6 +92,16 @@ function missingStandbys({ hostCount, volumes = [] }: ClusterSetUp): MissingSafe
     Kind: "standby",
     Message: `A standby of ${someOf(waiting)}: add \`x-standby: true\`, and see ${docsCommand("standbys")}`,
   };
+}
+
+/** The volumes of the service that have opted out of a standby, or cannot have one. */
+function volumesWithoutStandby({ Spec: frame }: Service): string[] {
+  const template = frame.TaskTemplate ?? {};
+  return localVolumes(template).filter(
+    (source) =>
+      refusesStandby(frame.Labels, source) ||
+      standbyObstacle({ frame, template }, source) !== undefined,
+  );
 }
 
 function missingArchive({ backups }: ClusterSetUp): MissingSafeguard | undefined {

@@ -82,17 +82,19 @@ export async function readStatus({
 
 async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
   const { Open, Pending } = await client.request("GET /skep/v1/problems");
-  const [hosts, stacks, backups, safeguards, volumes, webhooks, routes, swarm] = await Promise.all([
-    client.request("GET /skep/v1/overview/hosts"),
-    client.request("GET /skep/v1/overview/stacks"),
-    client.request("GET /skep/v1/backups"),
-    readSafeguards(client, clock),
-    // These only serve the hints, so their failure must not make the state unknown.
-    unless("failed", client.request("GET /skep/v1/volumes")),
-    unless("failed", client.request("GET /skep/v1/webhooks")),
-    unless("failed", client.request("GET /skep/v1/routes")),
-    unless("failed", client.request("GET /swarm")),
-  ]);
+  const [hosts, stacks, backups, safeguards, volumes, services, webhooks, routes, swarm] =
+    await Promise.all([
+      client.request("GET /skep/v1/overview/hosts"),
+      client.request("GET /skep/v1/overview/stacks"),
+      client.request("GET /skep/v1/backups"),
+      readSafeguards(client, clock),
+      // These only serve the hints, so their failure must not make the state unknown.
+      unless("failed", client.request("GET /skep/v1/volumes")),
+      unless("failed", client.request("GET /services")),
+      unless("failed", client.request("GET /skep/v1/webhooks")),
+      unless("failed", client.request("GET /skep/v1/routes")),
+      unless("failed", client.request("GET /swarm")),
+    ]);
   const fields = safeguards.flatMap((safeguard) => Object.entries(safeguard.fields ?? {}));
   const hints = safeguards.map(({ missing }) => missing);
   const status: KnownStatus = {
@@ -104,7 +106,7 @@ async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
     Backups: summarizeBackups(backups),
     ...Object.fromEntries(fields),
     Missing: missingSafeguards(
-      { stacks, backups, volumes, webhooks, routes, swarm, hostCount: hosts.length },
+      { stacks, backups, volumes, services, webhooks, routes, swarm, hostCount: hosts.length },
       hints,
     ),
   };

@@ -187,6 +187,15 @@ describe("the drill and the status", () => {
     expect((await world.swarm.skep("status")).stdout).toContain("A standby of shop_data");
   });
 
+  test.each([
+    ["has opted out", { data: "x-standby: false" }],
+    ["cannot have a standby", { db: "network_mode: host" }],
+  ])("do not advise the line for a volume that %s", async (_, keys) => {
+    await using world = await StandbySwarm.start();
+    await world.deploy(shop("", keys));
+    expect((await world.swarm.skep("status")).stdout).toContain("A standby of shop_files:");
+  });
+
   test("accept a current standby, but no late one", async () => {
     await using world = await StandbySwarm.withStandby();
     const { swarm } = world;
