@@ -218,6 +218,19 @@ describe("a drain", () => {
     expect(await late()).toEqual([]);
   });
 
+  test("has a plan that awaits no standby on a pool that is full", async () => {
+    const site = await StandbyWorld.start({ hasApi: true, nodes: ["n1", "n2"] });
+    await site.world.skep("node drain --wait n1");
+    site.world.ports.described["n1"] = { Pool: { Room: "full" } };
+    await site.world.pass(2);
+    await site.world.setAvailability(N1, "active");
+    await site.world.pass(2);
+    expect([site.standby(), (await planOf(site.world, ["n2"])).LateStandbys]).toEqual([
+      undefined,
+      [],
+    ]);
+  });
+
   test("by a handover takes the set to its standby, and other volumes to the successor", async () => {
     const { world } = await StandbyWorld.start({ hasApi: true });
     await world.addService("plain", { c: {} });

@@ -1,15 +1,13 @@
 /** What a drain means for the volumes with a standby. The leader moves them by itself once their node is drained. */
 import type { PlannedMove } from "../../../../shared/docker-api/maintenance.js";
-import { ClusterError } from "../../../../shared/errors/cluster-error.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import { allSets, canHavePool } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { tasksOfVolume } from "../../../scheduling/volumes/core/lookup/volume-users.js";
-import { otherPoolNodes } from "../../../scheduling/volumes/core/volume-switches.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
-import { chooseTarget } from "../../volumes/operations/core/nodes/choose-node.js";
+import { chooseStandby } from "../../volumes/operations/core/standbys/choose-standby.js";
 import { switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
 import {
   isInMoment,
@@ -70,12 +68,5 @@ function describeLate(view: StoreView, set: readonly Volume[]): string | undefin
   const standby = liveStandbyOf(view, late);
   if (standby !== undefined)
     return `the standby of volume ${late.key} on ${nodeHostname(standby)} is not current yet`;
-  try {
-    const volumes = set.map(({ key }) => key);
-    chooseTarget(view, { operation: "move", by: "user", volumes }, otherPoolNodes(view, late));
-    return `volume ${late.key} has no standby yet`;
-  } catch (error) {
-    if (error instanceof ClusterError) return undefined;
-    throw error;
-  }
+  return chooseStandby(view, set) && `volume ${late.key} has no standby yet`;
 }

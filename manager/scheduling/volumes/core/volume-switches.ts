@@ -44,7 +44,7 @@ export function switchTargets(view: StoreView, volume: Volume): readonly Node[] 
 }
 
 /** The active nodes with a pool that the constraints of the volume's services allow, without its primary. */
-export function otherPoolNodes(view: StoreView, volume: Volume): readonly Node[] {
+function otherPoolNodes(view: StoreView, volume: Volume): readonly Node[] {
   const constraints = usersOf(view, volume).flatMap(({ service }) =>
     parseConstraints(
       view.revision(service.id, service.revision)?.template.Placement?.Constraints ?? [],

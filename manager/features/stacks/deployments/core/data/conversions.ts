@@ -59,7 +59,7 @@ export function conversionStages(view: StoreView, specs: readonly ServiceSpec[])
 export function planConversions(input: StageInput, added: readonly string[]): DeploymentStep {
   const { operation, state, view } = input;
   const mounts = standbyMounts(view, operation.Subject);
-  const pending = mounts.filter(({ volume }) => needsConversion(view, volume));
+  const pending = mounts.filter(({ volume }) => isConvertible(view, volume));
   if (state.awaitsConversions !== true)
     return pending.length > 0
       ? { kind: "change", state: { awaitsConversions: true } }
@@ -129,7 +129,7 @@ function untilBegun(
 function describeProblem({ operation, view }: StageInput, volume: Volume): string | undefined {
   const { key } = volume;
   const [failure] = failedConversions(volume);
-  const isPending = needsConversion(view, volume);
+  const isPending = isConvertible(view, volume);
   if (failure !== undefined && (isPending || failure.endedAtMs >= Date.parse(operation.StartedAt)))
     return `the conversion of volume ${key} for its standby has failed: ${failure.message}`;
   const home = homeOf(view, volume);
@@ -162,7 +162,7 @@ function standbyMounts(view: StoreView, stack: string): StandbyMount[] {
 }
 
 /** The plan has warned of a node that cannot have a pool. */
-function needsConversion(view: StoreView, volume: Volume): boolean {
+function isConvertible(view: StoreView, volume: Volume): boolean {
   const copy = currentCopy(volume);
   const pool = homeOf(view, volume)?.description?.Pool;
   return (
