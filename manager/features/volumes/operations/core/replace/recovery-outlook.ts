@@ -152,7 +152,7 @@ function fromStandby(
   const whole = others.filter(
     (group) =>
       group.every(isReceived) &&
-      !isBeingReplaced(view, group) &&
+      !hasOtherSource(view, group) &&
       !isRefusedAlone(view, group, standby),
   );
   const volumes = [own, ...whole].flat().sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -164,7 +164,7 @@ function fromStandby(
   const failed = failedRecovery(volume);
   if (failed?.reason === "cancelled" && moment.takenAtMs <= failed.endedAtMs)
     fail(`a user has cancelled the start of the standby of volume ${key}`);
-  refuse(standbyRefusal(view, volumes));
+  refuse(takeoverRefusal(view, volumes));
   return { kind: "switches", nodeId: chooseTarget(view, intentOf(volumes), [standby]), volumes };
 }
 
@@ -172,7 +172,7 @@ function fromStandby(
 function isRefusedAlone(view: StoreView, group: readonly Volume[], standby: Node): boolean {
   if (slotsOf(view, group).length === 0) return false;
   try {
-    refuse(standbyRefusal(view, group));
+    refuse(takeoverRefusal(view, group));
     chooseTarget(view, intentOf(group), [standby]);
     return false;
   } catch (error) {
@@ -189,7 +189,7 @@ function describeMissing(volume: Volume): string {
 }
 
 /** A user has chosen another source for the group. */
-function isBeingReplaced(view: StoreView, group: readonly Volume[]): boolean {
+function hasOtherSource(view: StoreView, group: readonly Volume[]): boolean {
   return group.some(({ key }) => {
     const running = blockingOperationOf(view, key);
     return running?.operation === "restore" || running?.operation === "revert";
@@ -223,7 +223,7 @@ export function describeOlderBackup(key: string): string {
 }
 
 /** A drained primary is no obstacle, because its set was to move to the standby anyway. */
-export function standbyRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
+export function takeoverRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
   for (const volume of volumes) {
     const isPaused = availabilityOfPrimary(view, volume) === "pause";
     const reason =

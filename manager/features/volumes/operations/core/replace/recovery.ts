@@ -35,7 +35,7 @@ import {
   intentOf,
   maintenanceOf,
   outlookOf,
-  standbyRefusal,
+  takeoverRefusal,
 } from "./recovery-outlook.js";
 
 /** After a failed recovery, the next one waits this much longer than the policy says. */
@@ -82,7 +82,7 @@ export function checkStillLost(view: StoreView, operation: Recovery): void {
   if (usedKeys.size !== keys.length || keys.some((key) => !usedKeys.has(key)))
     fail("its services use other volumes now");
   const volumes = keys.map((key) => volumeOf(view, key));
-  refuse(fromStandby ? standbyRefusal(view, volumes) : backupRefusal(view, volumes));
+  refuse(fromStandby ? takeoverRefusal(view, volumes) : backupRefusal(view, volumes));
 }
 
 function askStandby(input: VolumePlanningInput, name: string, standby: Node): Step | undefined {
