@@ -10,9 +10,10 @@ import {
   nodeHostname,
 } from "../../../../../../shared/model/node.js";
 import { holdsResources } from "../../../../../../shared/model/resources.js";
-import { type Service, serviceName } from "../../../../../../shared/model/service.js";
+import { isJob, type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { parseStoreReference } from "../../../../../../shared/model/stored-image.js";
 import type { Task } from "../../../../../../shared/model/task.js";
+import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import { canReachNetwork } from "../../../../../../shared/model/volumes/host-directories.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../../../shared/records/volume-operation.js";
@@ -131,6 +132,22 @@ export function imageRefusal(view: StoreView, volumes: readonly Volume[]): strin
   return (
     user && `no manager that is up has the image of service ${serviceName(user.service.frame)}`
   );
+}
+
+/** Why a recovery would not bring the services back, on whichever node. */
+export function serviceRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
+  const slots = slotsOf(view, volumes);
+  const global = slots.find(({ slot }) => typeof slot !== "number");
+  if (global)
+    return `service ${serviceName(global.service.frame)} is global, and its task cannot change its node`;
+  const single = slots.find(
+    ({ service, slot }) =>
+      !isJob(service.frame) &&
+      view.revision(service.id, service.revision)?.template.RestartPolicy?.Condition === "none" &&
+      tasksOfUser(view, { service, slot }).some(({ desired }) => shouldRun(desired)),
+  );
+  if (single) return `service ${serviceName(single.service.frame)} is not restarted by its policy`;
+  return slots.length === 0 ? "no service would start on it" : undefined;
 }
 
 /** Whether the operation puts its volumes on the node. */

@@ -12,8 +12,6 @@ import {
   nodeAvailability,
   nodeHostname,
 } from "../../../../../../shared/model/node.js";
-import { isJob, serviceName } from "../../../../../../shared/model/service.js";
-import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type {
   EndedOperation,
@@ -38,8 +36,9 @@ import { currentCopy, isSpare } from "../../../../../scheduling/volumes/core/mod
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
-import { hasOptions, homeOf, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
+import { hasOptions, homeOf, slotsOf, volumeOf } from "../copies.js";
 import { chooseTarget, refuse } from "../nodes/choose-node.js";
+import { serviceRefusal } from "../nodes/service-fit.js";
 import { describeOptions } from "../steps/sources.js";
 import {
   groupsOfSet,
@@ -269,21 +268,6 @@ function copyRefusal(view: StoreView, volume: Volume): string | undefined {
   if (spare && (!currentCopy(volume) || spare.hostname === currentCopy(volume)?.hostname))
     return `node ${spare.hostname} has a copy of ${key} that may be current: choose it with ${revertCommand(view, volume, spare)}`;
   return undefined;
-}
-
-export function serviceRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
-  const slots = slotsOf(view, volumes);
-  const global = slots.find(({ slot }) => typeof slot !== "number");
-  if (global)
-    return `service ${serviceName(global.service.frame)} is global, and its task cannot change its node`;
-  const single = slots.find(
-    ({ service, slot }) =>
-      !isJob(service.frame) &&
-      view.revision(service.id, service.revision)?.template.RestartPolicy?.Condition === "none" &&
-      tasksOfUser(view, { service, slot }).some(({ desired }) => shouldRun(desired)),
-  );
-  if (single) return `service ${serviceName(single.service.frame)} is not restarted by its policy`;
-  return slots.length === 0 ? "no service would start on it" : undefined;
 }
 
 export function maintenanceOf(view: StoreView, volume: Volume): string | undefined {

@@ -10,8 +10,7 @@ import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { homeOf, slotsOf } from "../copies.js";
-import { imageRefusal } from "../nodes/service-fit.js";
-import { serviceRefusal } from "../replace/recovery-outlook.js";
+import { imageRefusal, serviceRefusal } from "../nodes/service-fit.js";
 import {
   candidates,
   chooseStandby,
