@@ -28,7 +28,7 @@ export function labUnsupportedReason(): string | undefined {
   if (cgroups === undefined) return "no cgroup that supports freezing is mounted";
   if (!isWritable(cgroups.freezer.path)) return `${cgroups.freezer.path} cannot be written to`;
   if (!existsSync("/usr/sbin/dockerd") && !hasApt()) {
-    return "neither dockerd nor apt is installed: install Docker, nftables, iptables, iproute2 and rsync";
+    return "neither dockerd nor apt is installed: install Docker, nftables, iptables, iproute2, rsync and btrfs-progs";
   }
   return undefined;
 }

@@ -1,12 +1,11 @@
 /** Creates the fence for the tasks on this host's copies with a standby. */
 import { join } from "node:path";
 
-import { readFileIfExists, replaceFile } from "../../shared/durable-file.js";
 import type { Agent } from "../../worker/agent/agent.js";
 import { volumeUserOf } from "../../worker/agent/core/volume-user.js";
 import type { Kernel } from "../../worker/network/kernel/kernel.js";
 import type { AssignedPool } from "../../worker/volumes/assigned-pool.js";
-import type { FenceState } from "../../worker/volumes/fence/core/fence-state.js";
+import { fenceFile } from "../../worker/volumes/fence/fence-file.js";
 import { whyNoFence } from "../../worker/volumes/fence/fence-support.js";
 import { HostFence } from "../../worker/volumes/fence/host-fence.js";
 import { RenewerProcess } from "../../worker/volumes/fence/renewer/renewer-process.js";
@@ -25,7 +24,6 @@ export function createFence(
 ): HostFence {
   const { agent, host, kernel, pool } = parts;
   const logger = parent.child({ part: "fence" });
-  const path = join(dataDir, "worker", "fence.json");
   return new HostFence({
     nodeId: identity.node.nodeId,
     hostname,
@@ -45,13 +43,7 @@ export function createFence(
       clock,
       logger,
     }),
-    storage: {
-      read: async () => {
-        const text = await readFileIfExists(path);
-        return text === undefined ? undefined : (JSON.parse(text) as FenceState);
-      },
-      write: (state) => replaceFile(path, JSON.stringify(state), "durable"),
-    },
+    storage: fenceFile(join(dataDir, "worker")),
     clock,
     logger,
   });

@@ -10,7 +10,7 @@ import { Value } from "@sinclair/typebox/value";
 
 import { readFileIfExists, replaceFile } from "../../shared/durable-file.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { decodeStored, encodeStored } from "./stored-format.js";
+import { decodeStored, encodeStored } from "../../shared/stored-format.js";
 
 const FormerNode = Type.Object({ nodeId: Type.String() });
 export type FormerNode = Static<typeof FormerNode>;

@@ -16,7 +16,7 @@ import {
   syncFolder,
 } from "../../shared/durable-file.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { decodeStored, encodeStored } from "./stored-format.js";
+import { decodeStored, encodeStored } from "../../shared/stored-format.js";
 
 export type EngineKind = "docker" | "process";
 

@@ -110,8 +110,12 @@ export class HostFence implements Fence {
     await this.#pass(new AbortController().signal);
   }
 
-  /** Runs until `signal` aborts. The renewer goes on after that. */
+  /**
+   * Runs until `signal` aborts. The renewer goes on after that.
+   * @throws the error of the storage, if the state cannot be read
+   */
   async run(signal: AbortSignal): Promise<void> {
+    await this.#passes.run(() => this.#read());
     await Promise.all([this.#keepUpToDate(signal), this.#probe(signal)]);
   }
 

@@ -94,6 +94,8 @@ do_open() {
     losetup --direct-io=on "$(mounted_device)" 2>/dev/null || :
   fi
   cd $pool
+  [ ! -e format ] ||
+    fail "the pool was written by a newer release of skepd (format $(cat format); this one reads up to 1): start that release again"
   mkdir -p copies names unfinished snapshots incoming
   # A full pool must still serve its copies.
   {

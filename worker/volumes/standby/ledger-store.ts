@@ -8,6 +8,7 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import { readReplaceableJson, replaceFile } from "../../../shared/durable-file.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { checkStoredFormat, encodeStored } from "../../../shared/stored-format.js";
 import { EMPTY_LEDGER, type Ledger } from "./core/ledger.js";
 
 /** See `replaceFile`. Each has its own file. */
@@ -18,7 +19,10 @@ export interface LedgerFile extends Ledger {
 }
 
 export interface LedgerFiles {
-  /** @returns undefined if the file is missing or incomplete */
+  /**
+   * @returns undefined if the file is missing or incomplete
+   * @throws FailedPreconditionError it has a later format
+   */
   read(safety: Safety): Promise<LedgerFile | undefined>;
   write(safety: Safety, content: LedgerFile): Promise<void>;
 }
@@ -29,8 +33,12 @@ export function ledgerFiles(folder: string, logger: Logger): LedgerFiles {
     soon: join(folder, "recent-moments.json"),
   };
   return {
-    read: (safety) => readReplaceableJson(paths[safety], logger),
-    write: (safety, content) => replaceFile(paths[safety], JSON.stringify(content), safety),
+    read: async (safety) => {
+      const content = await readReplaceableJson<LedgerFile>(paths[safety], logger);
+      checkStoredFormat(paths[safety], content);
+      return content;
+    },
+    write: (safety, content) => replaceFile(paths[safety], encodeStored(content), safety),
   };
 }
 

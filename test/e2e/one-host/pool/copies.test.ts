@@ -129,6 +129,17 @@ describeWithEngine("pooled copies", (socket) => {
       expect(await host.inside(to[0]!, "cat file")).toBe("one");
     });
 
+    test("leave a pool of a later format alone", async () => {
+      await using host = new PoolHost(socket);
+      await host.create();
+      await host.inPool("echo 2 > format");
+      await reboot(host);
+      await expect(host.create()).rejects.toThrow("a newer release of skepd (format 2;");
+      await host.pool.upkeep(signal).catch(() => undefined);
+      expect(host.pool.description.Error).toContain("start that release again");
+      expect(existsSync(host.file)).toBe(true);
+    });
+
     test("leave no subvolume if another copy has the name", async () => {
       await using host = new PoolHost(socket);
       const first = await host.create();

@@ -5,6 +5,8 @@
  * - `unfinished/ID` marks a copy that is being created or removed. Only such a copy is ever deleted.
  * - `snapshots/KEY/ID/data` is a snapshot. A read-only subvolume cannot be moved, but its directory can.
  * - `incoming/` has the snapshots that are being received.
+ *
+ * This is format 1. A later one has its number in the file `format`, with which `pool.sh` refuses the pool.
  */
 import type { SnapshotName } from "../../../../shared/model/standby/moment.js";
 import { escapeName, unescapeName } from "../../../engine/core/pooled-options.js";
