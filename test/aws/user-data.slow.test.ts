@@ -1,4 +1,5 @@
 // The user-data of EC2 instances: valid for cloud-init, the shell, and the programs that read its files.
+import { createHash } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -67,9 +68,9 @@ test("docs/guides/aws.md explains every value", () => {
   expect(new Set(explained)).toEqual(new Set(names));
 });
 
-test("a package with another checksum is not installed", async () => {
-  // Records the calls; the download is an empty file.
-  const log = join(folder, "calls");
+/** Runs `install-skep` with programs that only record their calls. The download is an empty file. */
+async function installWith(checksum: string) {
+  const log = join(folder, `calls-${checksum}`);
   for (const name of ["apt-get", "aws", "cloud-init", "skep-aws", "systemctl"])
     write(
       name,
@@ -77,11 +78,21 @@ test("a package with another checksum is not installed", async () => {
     );
   const env = { ...process.env, PATH: `${folder}:${process.env["PATH"] ?? ""}` };
   const [role = "", source = ""] = runcmd[0]?.slice(-4) ?? [];
-  const install = commandLine([write("install-skep")], env);
-  const { code, stderr } = await install.run([role, source, "0".repeat(64), ""]);
+  const script = fileNamed("install-skep").replaceAll("/etc/skep", folder);
+  const install = commandLine([write("install-skep", script)], env);
+  const result = await install.run([role, source, checksum, ""]);
+  return { ...result, calls: readFileSync(log, "utf8") };
+}
+
+test("apt installs the package, so that it brings the programs for networks and standbys", async () => {
+  const { calls } = await installWith(createHash("sha256").digest("hex"));
+  expect(calls).toMatch(/^apt-get install .* \.\/skep\.deb$/m);
+});
+
+test("a package with another checksum is not installed", async () => {
+  const { calls, code, stderr } = await installWith("0".repeat(64));
   expect(code).not.toBe(0);
   expect(stderr).toContain("did NOT match");
-  const calls = readFileSync(log, "utf8");
   expect(calls).toContain("s3://packages/skep.deb skep.deb");
   expect(calls).not.toContain("apt-get");
 });

@@ -80,6 +80,10 @@ describeIf("dpkg", existsSync("/usr/bin/dpkg-deb") ? undefined : "dpkg is not in
     expect(dpkg("--field", "skep.deb")).toMatch(
       /^Version: 0.3.0~abc\nArchitecture: arm64\n[^]*Installed-Size: \d+\n/m,
     );
+    // Pools need btrfs, and the fence needs nft.
+    expect(dpkg("--field", "skep.deb", "Depends").split(", ")).toEqual(
+      expect.arrayContaining(["btrfs-progs", "nftables"]),
+    );
     expect(dpkg("--contents", "skep.deb")).toMatch(/^-rwxr-xr-x .* \.\/usr\/lib\/skep\/node$/m);
     dpkg("--extract", "skep.deb", "root");
     expect(readdirSync(join(folder, "root/usr/bin"))).toEqual(["skep", "skep-aws", "skepd"]);

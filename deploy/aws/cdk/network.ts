@@ -84,6 +84,7 @@ export function createNetwork(
     Port.tcp(httpPortOr(port, hasRoutes)),
   ) as [Port, Port];
   managers.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Control");
+  // The rounds and the leases of standbys need this rule too.
   hosts.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Probes of hosts");
   hosts.addIngressRule(hosts, Port.udp(CONTROL_PORT), "Probes of daemons");
   hosts.addIngressRule(hosts, Port.udp(OVERLAY_PORT), "Overlay networks");

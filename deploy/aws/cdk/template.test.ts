@@ -133,6 +133,19 @@ test("hosts are open only on the ports of the cluster", () => {
   template.hasResource("AWS::EC2::SecurityGroupIngress", encrypted);
 });
 
+test("workers reach each other on the port that the rounds of standbys use", () => {
+  const hosts = { "Fn::GetAtt": [Match.stringLikeRegexp("^Hosts"), "GroupId"] };
+  template.hasResourceProperties("AWS::EC2::SecurityGroupIngress", {
+    IpProtocol: "tcp",
+    FromPort: 2377,
+    GroupId: hosts,
+    SourceSecurityGroupId: hosts,
+  });
+  template.allResourcesProperties("AWS::EC2::LaunchTemplate", {
+    LaunchTemplateData: Match.objectLike({ SecurityGroupIds: Match.arrayWith([hosts]) }),
+  });
+});
+
 test("instances need tokens for their metadata, and have encrypted disks", () => {
   template.resourceCountIs("AWS::EC2::LaunchTemplate", 2);
   template.allResourcesProperties("AWS::EC2::LaunchTemplate", {
