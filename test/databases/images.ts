@@ -1,8 +1,8 @@
 /** Real servers from Debian and conda-forge, as images that behave like the official ones, which laboratories cannot pull. */
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
+import { BUNDLE } from "../../deploy/lab/built-programs.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
@@ -12,7 +12,8 @@ import { provideConda } from "../setup/conda.mjs";
 
 export const MYSQL = { name: "mysql-8.4", packages: ["mysql-server=8.4", "mysql-client=8.4"] };
 
-const FOLDER = fileURLToPath(new URL(".", import.meta.url));
+/** This folder in the sources, even when this code runs from `dist/`. */
+const FOLDER = join(BUNDLE, "../../test/databases");
 const TOOLS = ["bash", "coreutils", "dash", "grep", "libc-bin", "sed", "util-linux"];
 const PATH = "/usr/local/bin:/opt/mysql/bin:/usr/lib/postgresql/17/bin:/usr/sbin:/usr/bin";
 const MY_CNF = `[client]
