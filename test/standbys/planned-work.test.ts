@@ -23,7 +23,7 @@ describe("a move", () => {
     const { world } = site;
     world.ports.freeBytes = { n2: 0 };
     world.ports.during("hold", () => world.write("last"));
-    const { stderr, stdout } = await world.skep("volume move a");
+    const { stderr, stdout } = await world.skep("volume move --to n2 a");
     expect(stderr).not.toContain("rror");
     expect(stdout).toContain("volume a moved from n1 to n2");
     expect(world.ports.calls).toEqual([
@@ -40,6 +40,15 @@ describe("a move", () => {
     ]);
     expect(world.disks).toEqual(["n1 b=last", "n2 a=last"]);
     expect([site.standby("a"), site.standby("b")]).toEqual(["n1", "n2"]);
+  });
+
+  test("that names no node takes the whole set to its standby", async () => {
+    const site = await StandbyWorld.start({ hasApi: true });
+    const { world } = site;
+    world.ports.during("hold", () => world.write("last"));
+    expect(await world.skep("volume move b")).toMatchObject({ status: 0 });
+    expect([world.running, world.disks]).toEqual([ON_N2, ["n2 a=last", "n2 b=last"]]);
+    expect([site.standby("a"), site.standby("b")]).toEqual(["n1", "n1"]);
   });
 
   test("without a standby needs its node", async () => {

@@ -1,12 +1,14 @@
 // The loss of a primary, through the leader's real loops.
 import { describe, expect, test } from "vitest";
 
+import { findUnsentWrites } from "../../manager/features/volumes/monitoring/core/unsent-writes.js";
 import { recoveryOf } from "../../manager/features/volumes/operations/core/replace/recovery-outlook.js";
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
+import { runAdvice } from "../setup/advice.js";
 import { type Stack, StandbyWorld } from "./standby-world.js";
 
 const N3 = "n3" as NodeId;
@@ -65,6 +67,21 @@ describe("the loss of a primary", () => {
     await site.world.pass(10);
     expect(site.world.running).toEqual(ON_N2);
     expect(site.world.disks.slice(0, 2)).toEqual(["n1 a.kept=unsent", "n1 b.kept=unsent"]);
+  });
+
+  test("is undone for the whole set by the one revert that its problem advises", async () => {
+    const site = await written({ hasApi: true });
+    const { world } = site;
+    await site.lose("n1");
+    await world.pass(30);
+    await site.bringBack("n1");
+    await world.pass(10);
+    const [finding] = findUnsentWrites(world);
+    await runAdvice(finding!.remedy, "volume revert", (line) => world.skep(line));
+    expect(world.running).toEqual(ON_N1);
+    expect(world.disks.slice(0, 2)).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+    await world.skep("volume revert b");
+    expect(world.running).toEqual(ON_N2);
   });
 
   test.each(["standby", "leader"])(

@@ -34,6 +34,7 @@ import {
   copyToRevertTo,
   type RevertChoice,
   standbyToMoveTo,
+  volumesToSwitch,
   volumeToMove,
 } from "../operations/core/user-requests/choose-volume.js";
 import { planRevert } from "../operations/core/user-requests/plan-revert.js";
@@ -232,7 +233,7 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
     tx,
     {
       operation: "move",
-      volumes: [key],
+      volumes: named === undefined ? volumesToSwitch(view, key, targetId) : [key],
       nodeId: targetId,
       mayStop: queryFlag(request, "stop"),
       ...override,

@@ -7,6 +7,7 @@ import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import { revertCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { allVolumes, nodeOfCopy } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { setOf } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { groupOf } from "../../records/core/volume-group.js";
 
@@ -42,12 +43,11 @@ function findingOf(view: StoreView, all: readonly Returned[]): Finding<"standby.
   const keys = all.map(({ volume }) => volume.key);
   const names = all.map(({ copy }) => asArgument(copy.name));
   const copies = all.length === 1 ? "copy" : "copies";
-  // A revert takes the rest of the volume's group along.
+  // A revert takes the rest of the volume's set and group along.
+  const firstRevertedWith = ({ key }: Volume): string | undefined =>
+    [...setOf(view, key), ...groupOf(view, key)].find((other) => keys.includes(other.key))?.key;
   const reverts = all
-    .filter(
-      ({ volume }) =>
-        groupOf(view, volume.key).find(({ key }) => keys.includes(key))?.key === volume.key,
-    )
+    .filter(({ volume }) => firstRevertedWith(volume) === volume.key)
     .map(({ copy, volume }) => revertCommand(view, volume, copy));
   return [
     {

@@ -52,6 +52,7 @@ import {
   unfinishedWarnings,
   withRestOfGroup,
 } from "./steps/sources.js";
+import { groupsOfSet } from "./steps/standby-moment.js";
 import { standbyToStart } from "./steps/start-standby.js";
 
 /** These operations can serve several requests. */
@@ -164,14 +165,20 @@ export function initialFields(
   return { id: newId(), startedAtMs: atMs, epoch: epochOf(view), step: "waiting" };
 }
 
-/** The named volumes, and those of their group that take part. @throws InvalidArgumentError */
+/**
+ * The named volumes, and those of their group that take part. A move or a revert may name several groups of one set.
+ * @throws InvalidArgumentError
+ */
 export function membersOf(
   view: StoreView,
   { operation, volumes }: Pick<OperationRequest, "operation" | "volumes">,
 ): string[] {
   const [first = ""] = volumes;
   if (operation === "restore-beside" || operation === "verify-archive") return [first];
-  const group = groupOf(view, first);
+  const mayNameSet = operation === "move" || operation === "revert";
+  const [, ...otherGroups] = mayNameSet ? groupsOfSet(view, first) : [];
+  const namedGroups = otherGroups.filter((other) => other.some(({ key }) => volumes.includes(key)));
+  const group = [...groupOf(view, first), ...namedGroups.flat()];
   const outsideGroup = volumes.find(
     (key) => key !== first && !group.some((volume) => volume.key === key),
   );

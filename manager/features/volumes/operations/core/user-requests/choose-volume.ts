@@ -8,7 +8,7 @@ import {
 import { isKeptBackup } from "../../../../../../shared/model/backup.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
-import type { Volume } from "../../../../../../shared/records/volume.js";
+import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { findNode } from "../../../../../api/lookup/core/find-object.js";
 import {
   lastKeptCopy,
@@ -21,6 +21,7 @@ import {
   findVolume,
   operationOf,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { RequestFor } from "../operation-request.js";
@@ -70,6 +71,11 @@ export function standbyToMoveTo(view: StoreView, key: string): NodeId {
   );
 }
 
+/** A move that names no node keeps the set together, so that its volumes still have one moment. */
+export function volumesToSwitch(view: StoreView, key: string, standbyId: NodeId): string[] {
+  return withOthersOfSet(view, key, (other) => leaseOf(other)?.standbyId === standbyId);
+}
+
 /** @throws NotFoundError, FailedPreconditionError */
 export function copyToRevertTo(
   view: StoreView,
@@ -100,9 +106,35 @@ export function copyToRevertTo(
     );
   // Without a choice, the operation takes the copy that was replaced last.
   if (kept.length > 1 && keys.size === 1 && (choice.copy ?? choice.node) === undefined)
-    return { volumes: [...keys] };
+    return { volumes: [...keys].flatMap((key) => volumesToRevert(view, key)) };
   const copy = onlyCopy(kept, choice);
-  return { volumes: [keyOf(copy)], copy: copy.CopyID ?? copy.Name };
+  const volumes = volumesToRevert(view, keyOf(copy), copy.CopyID);
+  return { volumes, copy: copy.CopyID ?? copy.Name };
+}
+
+/**
+ * The copies of a set that were replaced together, as in a takeover, have one moment. So they return together.
+ * @param copyId by default the copy that was replaced last
+ */
+function volumesToRevert(view: StoreView, key: string, copyId?: string): string[] {
+  const volume = volumeOf(view, key);
+  const kept =
+    copyId === undefined
+      ? lastKeptCopy(view, volume)
+      : volume.copies.find(({ id }) => id === copyId);
+  if (kept?.replacedAtMs === undefined) return [key];
+  const wasReplacedWithIt = ({ nodeId, replacedAtMs, role }: VolumeCopy): boolean =>
+    role === "kept" && nodeId === kept.nodeId && replacedAtMs === kept.replacedAtMs;
+  return withOthersOfSet(view, key, ({ copies }) => copies.some(wasReplacedWithIt));
+}
+
+function withOthersOfSet(
+  view: StoreView,
+  key: string,
+  takesPart: (other: Volume) => boolean,
+): string[] {
+  const others = setOf(view, key).filter((other) => other.key !== key && takesPart(other));
+  return [key, ...others.map((other) => other.key)];
 }
 
 /**
