@@ -1,12 +1,11 @@
 /** One service. */
-import type { VNode } from "preact";
+import type { FunctionComponent, VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import { nextRunText } from "../../shared/model/schedule-text.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
-import { Autoscaling } from "../autoscaling/autoscaling.js";
 import { Backups } from "../parts/backup-list.js";
 import { Canaries } from "../parts/canaries.js";
 import { FailedCheck, Failure } from "../parts/failure.js";
@@ -29,6 +28,11 @@ import { Revisions } from "./revisions.js";
 const TABS = { "": "Tasks", update: "Last update", revisions: "Revisions", logs: "Logs" };
 /** Each explanation is a dry run on the leader. */
 const EXPLAIN_EVERY_MS = 3_000;
+/** A feature adds a section to this page with a file of this name in its directory. */
+const SECTIONS_OF_FEATURES = import.meta.glob<FunctionComponent<{ serviceId: string }>>(
+  "../*/service-section.tsx",
+  { import: "ServiceSection", eager: true },
+);
 
 interface ServicePageProps extends ClusterProps {
   readonly service: ServiceSummary;
@@ -57,7 +61,9 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
         <UsagePlots query={{ service: ID }} />
       </div>
       <Facts {...service} />
-      <Autoscaling serviceId={ID} />
+      {Object.values(SECTIONS_OF_FEATURES).map((Section) => (
+        <Section serviceId={ID} />
+      ))}
       <Routes serviceIds={[ID]} />
       <Volumes service={Name} />
       <Backups serviceId={ID} />

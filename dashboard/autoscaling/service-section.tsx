@@ -1,4 +1,6 @@
 /** The load of an autoscaled service, its replicas over the last hour, and the reason for each change. */
+import "./chart.css";
+
 import type { VNode } from "preact";
 
 import type {
@@ -15,7 +17,7 @@ const PERIOD_MS = 3_000;
 /** A backlog can need a hundred times the maximum, which would flatten the replicas' line. */
 const ABOVE_MAXIMUM = 1.25;
 
-export function Autoscaling({ serviceId }: { readonly serviceId: string }): VNode | null {
+export function ServiceSection({ serviceId }: { readonly serviceId: string }): VNode | null {
   const query = { service: serviceId };
   const { value } = usePolled(jsonOf("GET /skep/v1/autoscaling", { query }), PERIOD_MS);
   const status = value?.[0];
