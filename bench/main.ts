@@ -4,9 +4,9 @@
  */
 import { parseArgs } from "node:util";
 
+import { loadDeveloperFiles } from "../deploy/developer-files.js";
 import { InvalidArgumentError } from "../shared/errors/cluster-error.js";
 import { benchAgainst } from "./against.js";
-import { benchSurge } from "./autoscaling/surge.js";
 import { startBusyLoops } from "./busy-loops.js";
 import { benchConverge } from "./converge.js";
 import { benchCost } from "./cost.js";
@@ -69,12 +69,12 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   "routes-throughput": benchRoutesThroughput,
   start: benchStart,
   steady: benchSteady,
-  surge: benchSurge,
   survive: benchSurvive,
   trouble: (progress, _storage, { kinds }) => benchTrouble(progress, kinds?.split(",")),
   update: (progress) => benchUpdate(progress, "installed"),
   "update-newest": (progress) => benchUpdate(progress, "newest"),
   writes: benchWrites,
+  ...(await loadDeveloperFiles<Bench>(new URL(".", import.meta.url), "bench")),
 };
 
 const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT [--turns N]]

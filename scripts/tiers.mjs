@@ -11,18 +11,8 @@ import { ROOT } from "./bootstrap.mjs";
 /** @typedef {import("./tier-progress.mjs").Run & { readonly subjects: readonly string[] }} TierRun */
 /** @typedef {"release" | "nightly"} Tier also the name of its folder in `test/` */
 
-/** These files have limits that a busy machine misses, so no other run shares it with them. */
-export const ALONE = [
-  "test/nightly/demos/demo.test.ts",
-  "test/nightly/drill/large-cluster.test.ts",
-  "test/nightly/networks/encrypted-networks.test.ts",
-  "test/nightly/networks/host-network.test.ts",
-  "test/nightly/overload/large-input.test.ts",
-  "test/nightly/routes/reloads.test.ts",
-  "test/nightly/autoscaling/autoscaling.test.ts",
-  "test/nightly/autoscaling/demo.test.ts",
-  "test/nightly/set-up/latency.test.ts",
-];
+/** Files with this ending have limits that a busy machine misses, so no other run shares it with them. */
+const ALONE = ".alone.test.ts";
 
 /**
  * A database on three hosts uses CPU time even while its test waits. These subjects have
@@ -90,7 +80,6 @@ export const BENCHMARKS = [
   "routes",
   "start",
   "steady",
-  "surge",
   "survive",
   "trouble",
   "update",
@@ -174,8 +163,19 @@ function furtherNightlyRuns() {
     ...onOtherNodes.map((run) => ({ subjects: ["lts"], ...run })),
     { subjects: ["upgrades"], ...vitest("from 0.2.0", ["set-up/cluster-upgrade"], fromOldRelease) },
     { subjects: ["emulated"], isAlone: true, ...vitest("emulated", ["release/boot/"], emulated) },
-    ...BENCHMARKS.map((name) => ({ subjects: ["bench"], isAlone: true, ...script("bench", name) })),
+    ...[...BENCHMARKS, ...benchmarksOfFeatures()].map((name) => ({
+      subjects: ["bench"],
+      isAlone: true,
+      ...script("bench", name),
+    })),
   ];
+}
+
+/** @returns {string[]} the names of the files `NAME.bench.ts` */
+function benchmarksOfFeatures() {
+  return readdirSync(join(ROOT, "bench"), { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".bench.ts"))
+    .map((path) => basename(path, ".bench.ts"));
 }
 
 /**
@@ -226,9 +226,9 @@ function projects(names, env) {
 function runsOfFolders(tier, subjects) {
   const env = { ...MIXED, ...RELEASE };
   const files = subjects.flatMap((subject) => testsBelow(`test/${tier}/${subject}`));
-  const together = files.filter((path) => !ALONE.includes(path));
+  const together = files.filter((path) => !path.endsWith(ALONE));
   const alone = files
-    .filter((path) => ALONE.includes(path))
+    .filter((path) => path.endsWith(ALONE))
     .map((path) => ({
       subjects: [basename(dirname(path))],
       isAlone: true,

@@ -8,7 +8,6 @@ import { parse } from "yaml";
 import { ROOT } from "./bootstrap.mjs";
 import { shardOf } from "./tier-progress.mjs";
 import {
-  ALONE,
   BENCHMARKS,
   DATABASE_SUBJECTS,
   gateStages,
@@ -64,10 +63,13 @@ test("the unit tests run on the packages' Node.js in the gate, and on the oldest
   expect(nodesOfUnitTests(runsOfTier("nightly"))).toContain(engines.node.replace(">=", "Node.js "));
 });
 
-test("the files that run alone, and the subjects that are listed, exist", () => {
+test("a file whose name says so runs alone", () => {
+  const runs = runsOfTier("nightly", ["demos"]).filter(({ isAlone }) => isAlone);
+  expect(runs.map(({ name }) => name)).toEqual(["test/nightly/demos/demo.alone.test.ts"]);
+});
+
+test("the subjects that are listed exist", () => {
   const runs = TIERS.flatMap((tier) => runsOfTier(tier));
-  const alone = runs.filter(({ isAlone }) => isAlone).map(({ name }) => name);
-  expect(alone).toEqual(expect.arrayContaining(ALONE));
   expect(runs.flatMap(({ subjects }) => subjects)).toEqual(
     expect.arrayContaining(DATABASE_SUBJECTS),
   );

@@ -1,7 +1,7 @@
 /** The order of the troubles. Those of one round are independent, and run at the same time. */
+import { loadDeveloperFiles } from "../../deploy/developer-files.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
-import { NO_ROOM_TO_SCALE } from "./autoscaling/no-room.js";
 import {
   EXPIRING_CLIENT,
   EXPIRING_ROUTE,
@@ -13,7 +13,6 @@ import {
 } from "./data.js";
 import { BLOCKING_FIREWALL, DUE_REBOOT, NO_SPARE_MANAGER, POWER_CUT, shortageOf } from "./hosts.js";
 import { EXPOSED_NETWORK, KERNEL_WITHOUT_ESP } from "./networks.js";
-import { FAILING_JOB } from "./schedules/failed-run.js";
 import {
   CRASH_LOOP,
   FAILING_ROUTE,
@@ -33,15 +32,14 @@ const MAIN: Rounds = [
     CRASH_LOOP,
     MISSING_REPLICA,
     NO_PRIMARY,
-    NO_ROOM_TO_SCALE,
     PAUSED_UPDATE,
     FAILING_ROUTE,
-    FAILING_JOB,
     UNDONE_RELEASE,
     UNDECIDED_COPIES,
     NO_REPOSITORY,
     EXPIRING_ROUTE,
     EXPIRING_CLIENT,
+    ...Object.values(await loadDeveloperFiles<Trouble>(new URL(".", import.meta.url), "trouble")),
   ],
   [
     FAILING_BACKUP,

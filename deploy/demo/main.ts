@@ -1,14 +1,13 @@
 /**
  * `npm run demo [-- --keep | --stop] [--engine auto|docker|process]`: runs a cluster on this
  * machine, with a service, a killed task, scaling and a failed host, and prints the duration of
- * each step. `npm run demo -- SCENARIO` demonstrates recovery instead (`recovery/`), and
- * `npm run demo -- scale` autoscaling.
+ * each step. `npm run demo -- SCENARIO` demonstrates recovery instead (`recovery/`), or a feature.
  */
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { loadDeveloperFiles } from "../developer-files.js";
 import { LabError } from "../lab/lab-error.js";
-import { SCALE_STEPS } from "./autoscaling/scale-steps.js";
 import { DemoCluster } from "./cluster.js";
 import { DemoFailure } from "./demo-failure.js";
 import { DEMO_ENGINES, type DemoEngine, findEngine } from "./find-engine.js";
@@ -17,7 +16,7 @@ import { demonstrate, type RecoveryFlags } from "./recovery/recovery-demo.js";
 import { type ScenarioName, SCENARIOS } from "./recovery/scenarios.js";
 import { demonstrateShop } from "./shop/shop-demo.js";
 import { StepRunner } from "./step-runner.js";
-import { type DemoContext, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";
+import { type DemoContext, type FeatureDemo, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";
 
 interface Flags extends RecoveryFlags {
   readonly keep?: true;
@@ -31,18 +30,23 @@ const EXIT_FAILED = 1;
 const EXIT_INTERRUPTED = 130;
 /** The terminal and npm may both deliver the same Ctrl-C. */
 const SAME_SIGNAL_MS = 500;
-const SCALE = "scale";
 const HOW_TO_STOP = "npm run demo -- --stop";
+
+const featureDemos = await loadDeveloperFiles<FeatureDemo>(new URL(".", import.meta.url), "demo");
+const scenarioHelp = [
+  `${Object.keys(SCENARIOS).join(", ")} break a cluster under load`,
+  ...Object.entries(featureDemos).map(([name, { subject }]) => `${name} shows ${subject}`),
+].join("; ");
 
 const command = new Command("npm run demo --")
   .description(
     "Runs a demo cluster on this machine. Without a scenario it takes less than a minute.",
   )
   .addArgument(
-    new Argument(
-      "[scenario]",
-      "scale shows autoscaling, and the others break a cluster under load",
-    ).choices([...Object.keys(SCENARIOS), SCALE]),
+    new Argument("[scenario]", scenarioHelp).choices([
+      ...Object.keys(SCENARIOS),
+      ...Object.keys(featureDemos),
+    ]),
   )
   .addOption(
     new Option("--engine <kind>", "engine that runs the tasks")
@@ -59,8 +63,8 @@ const command = new Command("npm run demo --")
   .option("--report <file>", "default: skep-SCENARIO.html")
   .parse();
 const flags = command.opts<Flags>();
-const showsScaling = command.args[0] === SCALE;
-const scenario = showsScaling ? undefined : (command.args[0] as ScenarioName | undefined);
+const featureDemo = featureDemos[command.args[0] ?? ""];
+const scenario = featureDemo ? undefined : (command.args[0] as ScenarioName | undefined);
 const refusedFlags =
   scenario === undefined ? ["auto", "runs", "swarm", "report"] : ["keep", "stop"];
 const misplaced = refusedFlags
@@ -127,7 +131,7 @@ async function runDemo(): Promise<number> {
     const engine = await findEngine(flags.engine, process.env["DOCKER_HOST"], signal);
     reporter.print(describeEngine(engine));
     context = { engine, cluster: new DemoCluster(engine, systemClock, signal) };
-    await reporter.runSteps(showsScaling ? SCALE_STEPS : MAIN_STEPS, context);
+    await reporter.runSteps(featureDemo?.steps ?? MAIN_STEPS, context);
     if (flags.keep === true) {
       context.cluster.keepRunning();
       reporter.print(keepMessage(context.cluster));

@@ -14,6 +14,13 @@ export interface DemoContext {
   readonly engine: DemoEngine;
 }
 
+/** The file `NAME.demo.ts` of a feature exports one, which `npm run demo -- NAME` runs. */
+export interface FeatureDemo {
+  /** What it shows, such as `autoscaling`. */
+  readonly subject: string;
+  readonly steps: readonly DemoStep[];
+}
+
 export interface DemoStep {
   /** Shown during the step, and in its error message. */
   readonly doing: string;

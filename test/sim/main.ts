@@ -7,28 +7,21 @@ import { availableParallelism } from "node:os";
 
 import { Command, InvalidArgumentError, Option } from "commander";
 
-import { simulateScaling } from "./autoscaling/simulate.js";
+import { loadDeveloperFiles } from "../../deploy/developer-files.js";
 import { FAULT_SCENARIOS, type FaultScenario, simulationOf } from "./cluster/fault-scenarios.js";
 import { runSimulation } from "./cluster/run-simulation.js";
-import { simulateMonths } from "./month/simulate.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
-import { simulateReleases } from "./releases/simulate.js";
-import { simulateVolumes } from "./volumes/simulate.js";
-import { simulateClusters } from "./whole/simulate.js";
-
-interface Subject {
-  readonly cluster?: true;
-  readonly month?: true;
-  readonly releases?: true;
-  readonly scaling?: true;
-  readonly volumes?: true;
-}
+import type { Simulation } from "./simulation.js";
 
 interface AgentsFlags {
   readonly kind: readonly FaultScenario[];
   readonly first: number;
   readonly seeds: number;
 }
+
+const simulations = Object.entries(
+  await loadDeveloperFiles<Simulation>(new URL(".", import.meta.url), "simulation"),
+);
 
 const program = new Command("npm run sim --")
   .description("Clusters with simulated faults: managers that agree on a log.")
@@ -39,21 +32,11 @@ const program = new Command("npm run sim --")
   .option("--trace", "print the events of each run")
   .option("--only <numbers>", "only these faults of the plan, such as 3,7", numbers)
   .option("--shrink", "remove faults from a failing plan while it still fails")
-  .option("--cluster", "whole clusters: managers, agents, engines, users and their services")
-  .option("--volumes", "clusters with volumes: backups, restores, recoveries and moves")
-  .option("--releases", "clusters with a stack: deployments, watches and rollbacks")
-  .option("--month", "a month of healthy operation, which must open no problem")
-  .option("--scaling", "a week of an autoscaled service under its daily load")
-  .action(
-    async ({ cluster, month, releases, scaling, volumes, ...flags }: ManagersFlags & Subject) => {
-      if (volumes) process.exitCode = await simulateVolumes(flags);
-      else if (releases) process.exitCode = await simulateReleases(flags);
-      else if (scaling) process.exitCode = await simulateScaling(flags);
-      else if (month) process.exitCode = await simulateMonths(flags);
-      else if (cluster) process.exitCode = await simulateClusters(flags);
-      else process.exitCode = await simulateManagers(flags);
-    },
-  );
+  .action(async (flags: ManagersFlags) => {
+    const [, chosen] = simulations.find(([name]) => name in flags) ?? [];
+    process.exitCode = await (chosen?.run(flags) ?? simulateManagers(flags));
+  });
+for (const [name, { summary }] of simulations) program.option(`--${name}`, summary);
 
 program
   .command("agents")

@@ -1,7 +1,7 @@
 /** Runs a simulation of operations for many seeds on all cores, and prints a summary. */
 import { runOnWorkers } from "./seed-workers.js";
+import type { ClusterFlags } from "./simulation.js";
 import type { Violation } from "./whole/check-context.js";
-import type { ClusterFlags } from "./whole/simulate.js";
 
 export interface RunReport {
   readonly seed: number;

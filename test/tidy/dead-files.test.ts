@@ -45,5 +45,5 @@ test("a star matches a name, not folders", () => {
 });
 
 test("entries without a file are reported", () => {
-  expect(entriesWithoutFile(treeOf({ "cli/main.ts": "" }), ENTRIES)).toEqual(["scripts/*.mjs"]);
+  expect(entriesWithoutFile(treeOf({ "cli/other.ts": "" }), ENTRIES)).toEqual(["cli/main.ts"]);
 });

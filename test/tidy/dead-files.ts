@@ -11,9 +11,9 @@ export function deadFiles(tree: Tree, entries: readonly string[]): Finding[] {
     .map((path) => ({ path, message: "is unused, or only used by its own test" }));
 }
 
-/** Entries that match no file, so that the list stays correct. */
+/** Entries whose file is gone, so that the list stays correct. A pattern need not match any. */
 export function entriesWithoutFile(tree: Tree, entries: readonly string[]): string[] {
-  return entries.filter((entry) => ![...tree.keys()].some(matcherOf([entry])));
+  return entries.filter((entry) => !entry.includes("*") && !tree.has(entry));
 }
 
 function reachableFrom(roots: readonly string[], tree: Tree): Set<string> {

@@ -1,5 +1,5 @@
 /** All mutants that the test suite must detect. */
-import { SCALING_MUTANTS } from "../autoscaling/mutants.js";
+import { loadDeveloperFiles } from "../../../deploy/developer-files.js";
 import { AGENT_MUTANTS } from "./agent-mutants.js";
 import { ANONYMOUS_VOLUME_MUTANTS } from "./anonymous-volume-mutants.js";
 import { CLUSTER_MUTANTS } from "./cluster-mutants.js";
@@ -20,6 +20,11 @@ import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
 import { WATCH_MUTANTS } from "./watch-mutants.js";
 
+const OF_FEATURES = await loadDeveloperFiles<readonly Mutant[]>(
+  new URL("..", import.meta.url),
+  "mutants",
+);
+
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
   ...CORE_MUTANTS,
@@ -39,5 +44,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MINIMUM_MUTANTS,
   ...DEPLOYMENT_MUTANTS,
   ...PROBLEM_MUTANTS,
-  ...SCALING_MUTANTS,
+  ...Object.values(OF_FEATURES).flat(),
 ];

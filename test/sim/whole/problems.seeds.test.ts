@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 
 import { byTier } from "../../setup/tier.js";
 import { PROBLEM_SEEDS, seedsByTier } from "../suite-seeds.js";
+import { replayOf } from "./cluster.simulation.js";
 import { planOf } from "./plan.js";
 import { runPlan } from "./run.js";
-import { replayOf } from "./simulate.js";
 
 test("problems follow their conditions through faults and elections", async () => {
   let closed = 0;

@@ -3,9 +3,9 @@ import { describe } from "vitest";
 import { byTier } from "../../setup/tier.js";
 import { CLUSTER_SEEDS, seedsByTier } from "../suite-seeds.js";
 import { type SeededSimulation, testDeterminism, testSeeds } from "../test-seeds.js";
+import { replayOf } from "./cluster.simulation.js";
 import { planOf } from "./plan.js";
 import { runPlan } from "./run.js";
-import { replayOf } from "./simulate.js";
 
 const CLUSTER_SIMULATION: SeededSimulation = {
   run: (seed) => runPlan(planOf(seed)),

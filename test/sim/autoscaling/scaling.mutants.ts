@@ -9,7 +9,7 @@ const CHECKS = "manager/features/autoscaling/core/check-autoscaling.ts";
 const RULES = "test/sim/autoscaling/rules.sim.test.ts";
 const COMMANDS = "test/autoscaling/commands.test.ts";
 
-export const SCALING_MUTANTS: readonly Mutant[] = [
+export const mutants: readonly Mutant[] = [
   {
     name: "a surge waits for the mean of the load",
     file: PLAN,

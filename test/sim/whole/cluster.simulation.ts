@@ -1,14 +1,15 @@
 /** Runs the cluster simulation for many seeds on all cores, and prints a summary. */
 import { fileURLToPath } from "node:url";
 
-import { runOnWorkers, type Seeds } from "../seed-workers.js";
+import { runOnWorkers } from "../seed-workers.js";
+import type { ClusterFlags, Simulation } from "../simulation.js";
 import { planOf, withEvents } from "./plan.js";
 import { runPlan, type RunReport } from "./run.js";
 
-export interface ClusterFlags extends Seeds {
-  readonly trace?: true;
-  readonly only?: readonly number[];
-}
+export const simulation: Simulation = {
+  summary: "whole clusters: managers, agents, engines, users and their services",
+  run: simulateClusters,
+};
 
 /** Further failures are counted but not printed. */
 const PRINTED_FAILURES = 20;
@@ -21,8 +22,7 @@ interface Tally {
   longestPeaceMs: number;
 }
 
-/** @returns the exit code */
-export async function simulateClusters(flags: ClusterFlags): Promise<number> {
+async function simulateClusters(flags: ClusterFlags): Promise<number> {
   const startMs = performance.now();
   const tally: Tally = { failed: [], commands: 0, tasks: 0, longestPeaceMs: 0 };
   const take = (report: RunReport): void => recordReport(report, tally);

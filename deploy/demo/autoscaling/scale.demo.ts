@@ -5,7 +5,13 @@ import { join } from "node:path";
 import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { AUTOSCALE } from "../../../shared/features/autoscaling/core/settings.js";
-import { type DemoContext, type DemoStep, SERVICE, START_STEP } from "../steps.js";
+import {
+  type DemoContext,
+  type DemoStep,
+  type FeatureDemo,
+  SERVICE,
+  START_STEP,
+} from "../steps.js";
 
 const JOBS = 120;
 const JOBS_PER_TASK = 10;
@@ -18,7 +24,7 @@ while :; do
   sleep 1
 done`;
 
-export const SCALE_STEPS: readonly DemoStep[] = [
+const STEPS: readonly DemoStep[] = [
   START_STEP,
   {
     doing: "creating a service that scales with a queue",
@@ -61,6 +67,8 @@ export const SCALE_STEPS: readonly DemoStep[] = [
     result: (context) => describeChanges(context, ({ From, To }) => To < From),
   },
 ];
+
+export const demo: FeatureDemo = { subject: "autoscaling", steps: STEPS };
 
 function queueOf({ cluster }: DemoContext): string {
   return join(cluster.folder, "queue");

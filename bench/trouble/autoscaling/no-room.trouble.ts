@@ -2,7 +2,7 @@
 import { IDLE } from "../site.js";
 import type { Trouble } from "../trial.js";
 
-export const NO_ROOM_TO_SCALE: Trouble = {
+export const trouble: Trouble = {
   kind: "service.scaling",
   subject: "encoder",
   async run(site, trial) {

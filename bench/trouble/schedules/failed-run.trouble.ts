@@ -1,7 +1,7 @@
 /** The trouble of a scheduled job, for `bench trouble`. */
 import type { Trouble } from "../trial.js";
 
-export const FAILING_JOB: Trouble = {
+export const trouble: Trouble = {
   kind: "job.failing",
   subject: "report",
   async run(site, trial) {

@@ -52,7 +52,7 @@ interface Round {
   readonly visits: readonly Visit[];
 }
 
-export async function benchSurge(progress: Progress): Promise<Report> {
+export async function bench(progress: Progress): Promise<Report> {
   const figures = await withSite(progress, async (site) => {
     const automatic: Round[] = [];
     const byHand: Round[] = [];

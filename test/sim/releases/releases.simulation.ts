@@ -1,0 +1,13 @@
+/** `npm run sim -- --releases`. */
+import { fileURLToPath } from "node:url";
+
+import { simulateOperations } from "../operation-seeds.js";
+import type { Simulation } from "../simulation.js";
+import { replayOf, runSeed } from "./run-seed.js";
+
+const worker = fileURLToPath(import.meta.resolve("./seed-worker.js"));
+
+export const simulation: Simulation = {
+  summary: "clusters with a stack: deployments, watches and rollbacks",
+  run: (flags) => simulateOperations({ runSeed, replayOf, worker }, flags),
+};
