@@ -7,6 +7,7 @@ import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import type { ContainerBehaviour } from "../container-behaviour.js";
 import { runningTasks } from "../releases/stack-state.js";
 import { withoutTag } from "../releases/versions.js";
+import { scheduleLabels } from "../schedule-labels.js";
 import type { SimulatedEngine } from "../simulated-engine.js";
 import type { CheckContext } from "../whole/check-context.js";
 
@@ -67,7 +68,7 @@ export const SERVICES: readonly ServiceSpec[] = [
   {
     Name: "report",
     Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
-    Labels: { "skep.schedule": EVERY_ROUND },
+    Labels: scheduleLabels(EVERY_ROUND),
     TaskTemplate: { ContainerSpec: { Image: "report" } },
   },
 ];

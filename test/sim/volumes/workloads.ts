@@ -1,6 +1,7 @@
 /** The applications of the simulation: services of every mode, with their volumes and policies. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { withStayingDirectories } from "../../../shared/model/volumes/host-directories.js";
+import { scheduleLabels } from "../schedule-labels.js";
 
 export interface Workload {
   /** Its first service has the policies of the volumes that it mounts. */
@@ -49,7 +50,7 @@ const TWO_OF_THREE: ServiceSpec = {
   Labels: { "skep.min-available": "2" },
 };
 const JOB: ServiceSpec = { Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } };
-const SCHEDULED: ServiceSpec = { ...JOB, Labels: { "skep.schedule": "@every 10s" } };
+const SCHEDULED: ServiceSpec = { ...JOB, Labels: scheduleLabels("@every 10s") };
 const APART: ServiceSpec = { ...TWO, TaskTemplate: { Placement: { MaxReplicas: 1 } } };
 
 /** The name of each service and volume begins with that of its workload. */
