@@ -30,7 +30,7 @@ import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
 import { NodeAccess } from "./dispatcher/node-access/node-access.js";
-import { FEATURES } from "./features/features.js";
+import type { Feature } from "./features/feature.js";
 import { FeatureMemory } from "./leader/core/feature-memory.js";
 import { CallForwarder } from "./leader/forward/call-forwarder.js";
 import type { HttpAnswer, HttpRequest } from "./leader/forward/forward-rpc.js";
@@ -53,6 +53,7 @@ import type { Store } from "./store/store.js";
 
 export interface ManagerOptions
   extends HostSettings, Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
+  readonly features: readonly Feature[];
   /** Answers public API requests that other managers forward. */
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
 }
@@ -91,7 +92,8 @@ export class Manager implements ApiManager {
    * @throws DamagedLogError, StorageFailedError, or the error of a failed attempt to join.
    */
   static async open(options: ManagerOptions): Promise<Manager> {
-    const createParts = await Promise.all(FEATURES.flatMap(({ loadPart }) => loadPart?.() ?? []));
+    const { features } = options;
+    const createParts = await Promise.all(features.flatMap(({ loadPart }) => loadPart?.() ?? []));
     const opened: { manager?: Manager } = {};
     const consensus = await Consensus.open({
       ...options,
@@ -105,10 +107,10 @@ export class Manager implements ApiManager {
   }
 
   private constructor(options: ManagerOptions, consensus: Consensus, createParts: CreatePart[]) {
-    const { clock, identity, random, logger } = options;
+    const { clock, features, identity, random, logger } = options;
     const { log, managers, store } = consensus;
     this.store = store;
-    this.events = new EventLog({ store, clock, features: FEATURES, leader: log.status.leader });
+    this.events = new EventLog({ store, clock, features, leader: log.status.leader });
     this.#options = options;
     this.#consensus = consensus;
     this.#leaderClient = new LeaderClient({
@@ -157,7 +159,7 @@ export class Manager implements ApiManager {
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
     this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
-    const leader = leaderContext({ ...options, features: FEATURES }, consensus, this);
+    const leader = leaderContext(options, consensus, this);
     const context: PartContext = {
       ...leader,
       dataDir: options.dataDir,

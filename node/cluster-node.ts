@@ -27,6 +27,7 @@ import type { WorkerOptions } from "./as-worker/worker-options.js";
 import { removeClusterState } from "./data-folder/delete-cluster-state.js";
 import { keepImages } from "./data-folder/keep-images.js";
 import { type NodeSettings, writeNodeSettings } from "./data-folder/node-settings.js";
+import type { DaemonFeature } from "./features.js";
 import type { NodeIdentity } from "./identity/identity.js";
 import { RootFollower } from "./identity/root-follower.js";
 import { reportLocked } from "./manager-calls/lock-reporter.js";
@@ -40,6 +41,7 @@ export interface ClusterNodeOptions
       | "client"
       | "dataPath"
       | "engine"
+      | "features"
       | "managers"
       | "onRole"
       | "onRoots"
@@ -53,6 +55,7 @@ export interface ClusterNodeOptions
       ManagerOptions,
       "amend" | "answerRequest" | "founding" | "imageLimitBytes" | "newNode" | "newRoot" | "onFatal"
     > {
+  readonly features: readonly DaemonFeature[];
   /** `host:port` of managers from the command line, in addition to the known ones. */
   readonly managers: readonly string[];
   readonly settings: NodeSettings;

@@ -9,7 +9,6 @@ import type { ApiHost } from "../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-manager.js";
 import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
-import { FEATURES } from "../manager/features/features.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
@@ -20,6 +19,7 @@ import { apiNames } from "./addresses/api-names.js";
 import type { AutomaticJoin, JoinAutomation } from "./automatic-join/automatic-join.js";
 import { type DataLock, lockDataDir } from "./data-folder/data-lock.js";
 import { EngineSelection, type EngineSelectionOptions } from "./engine/engine-selection.js";
+import { FEATURES } from "./features.js";
 import { NodeLifecycle, type NodeLifecycleOptions } from "./lifecycle/node-lifecycle.js";
 import { MetricsServer } from "./monitoring/metrics-server.js";
 import { Monitoring } from "./monitoring/monitoring.js";
@@ -32,7 +32,7 @@ export interface SkepdOptions
   extends
     Omit<
       NodeLifecycleOptions,
-      "answerRequest" | "engine" | "measurements" | "network" | "selectEngine"
+      "answerRequest" | "engine" | "features" | "measurements" | "network" | "selectEngine"
     >,
     EngineSelectionOptions {
   readonly measurements: Measurements;
@@ -71,6 +71,7 @@ export class Skepd {
     const membership = new NodeLifecycle({
       ...options,
       ...selected,
+      features: FEATURES,
       selectEngine: () => selection.selectAtEntry(),
       answerRequest: (request) => {
         if (parts.api === undefined) throw new NoLeaderError("this manager is starting");

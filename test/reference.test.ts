@@ -12,8 +12,8 @@ import { composeFile } from "../cli/stacks/schema/compose-file.js";
 import { apiRoutes } from "../manager/api/api-routes.js";
 import type { Route } from "../manager/api/route.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
-import { FEATURES } from "../manager/features/features.js";
 import { flagParser } from "../node/config/flags.js";
+import { FEATURES } from "../node/features.js";
 import {
   COMPOSE_SECTIONS,
   type Group,

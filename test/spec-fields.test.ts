@@ -12,7 +12,7 @@ import { describe, expect, test } from "vitest";
 import { checkService } from "../manager/api/services/core/checks/check-service.js";
 import { checkSwarmSpec } from "../manager/api/swarm/core/check-swarm.js";
 import { hostAccessOf } from "../manager/dispatcher/node-access/host-access.js";
-import { FEATURES } from "../manager/features/features.js";
+import { FEATURES } from "../node/features.js";
 import { choicesOf } from "../shared/docker-api/canonical-form.js";
 import { ConfigSpec } from "../shared/docker-api/config.js";
 import { NetworkCreateRequest } from "../shared/docker-api/network.js";

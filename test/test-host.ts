@@ -14,6 +14,7 @@ import { join } from "node:path";
 
 import { onTestFinished } from "vitest";
 
+import { FEATURES } from "../node/features.js";
 import { NodeLifecycle, type NodeLifecycleOptions } from "../node/lifecycle/node-lifecycle.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { testLogger } from "./setup/bug-watch.js";
@@ -31,6 +32,7 @@ export function createHost(
   options: Partial<NodeLifecycleOptions> = {},
 ): NodeLifecycle {
   const host = new NodeLifecycle({
+    features: FEATURES,
     dataDir,
     hostname: "host1",
     engine: "process",

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../node/features.js";
 import { splitRoute } from "../../shared/route-request.js";
 import { filesOfRouteTypes } from "../../test/setup/route-types.js";
-import { FEATURES } from "../features/features.js";
 import { apiRoutes } from "./api-routes.js";
 import { ownerOf } from "./core/route-owner.js";
 import { asRouted, RouteRules } from "./core/route-rules.js";

@@ -1,6 +1,7 @@
 /** The tasks of a lost node are replaced in one round through the log. */
 import { expect, onTestFinished, test } from "vitest";
 
+import { FEATURES } from "../../node/features.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
@@ -8,7 +9,6 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { sampleNode, sampleService } from "../../test/samples/objects.js";
 import { sampleNetwork } from "../../test/store/samples.js";
 import { RecentlyReleased } from "../allocation/core/recently-released.js";
-import { FEATURES } from "../features/features.js";
 import { runLoops } from "../leader/loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import { TaskLoops } from "./task-loops.js";

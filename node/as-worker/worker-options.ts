@@ -12,11 +12,13 @@ import type { PrivilegedTasks } from "../../worker/engine/docker/engine-descript
 import type { ArchiveLimits } from "../../worker/logs/core/retention.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { ProtectionSettings } from "../../worker/protection/host-protection.js";
+import type { WorkerFeature } from "../../worker/worker-feature.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
 
 export interface WorkerOptions {
+  readonly features: readonly WorkerFeature[];
   readonly dataDir: string;
   readonly hostname: string;
   /** The resources from `--generic-resource`. */

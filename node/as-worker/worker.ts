@@ -18,7 +18,6 @@ import { directoryFile } from "../../worker/agent/directory-file.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
 import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
-import { loadRoutes } from "../../worker/autoscaling/load-routes.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
@@ -286,7 +285,7 @@ export class Worker {
   }
 
   #createContainerApi(
-    { clock, engineSocket, logger }: WorkerOptions,
+    { clock, engineSocket, features, logger }: WorkerOptions,
     host: HostEngine,
     clusterImages: ClusterImages,
   ): ContainerApi {
@@ -294,13 +293,14 @@ export class Worker {
     const { built } = this.#disk;
     const images =
       built && new ImageRequests(client, clusterImages, { built, confiner: host.confiner, logger });
-    const jsonRoutes = loadRoutes({
+    const context = {
       engine: host.engine,
       tasks: () => this.#agent.tasks,
       router: this.#router,
       clock,
       logger,
-    });
+    };
+    const jsonRoutes = new Map(features.flatMap((each) => [...(each.nodeRoutes?.(context) ?? [])]));
     return new ContainerApi(
       host.containerRequests,
       () =>

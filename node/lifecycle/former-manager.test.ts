@@ -23,6 +23,7 @@ import { fixedIdentity } from "../../shared/rpc/tls-identity.js";
 import { patientClock as clock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";
 import { LocalManager } from "../as-manager/local-manager.js";
+import { FEATURES } from "../features.js";
 import { initIdentity } from "../identity/identity.js";
 import { initialClusterState } from "./initial-cluster-state.js";
 
@@ -39,6 +40,7 @@ beforeEach(async () => {
   const issued = { node: identity.node, authority };
   const host = { hostname: "first", routes: [] };
   local = await LocalManager.start({
+    features: FEATURES,
     dataDir,
     identity,
     founding: initialClusterState({}, issued, { clock, random }, host),

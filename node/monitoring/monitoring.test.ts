@@ -3,11 +3,11 @@ import { text } from "node:stream/consumers";
 
 import { expect, onTestFinished, test } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { createHost, temporaryFolder } from "../../test/test-host.js";
+import { FEATURES } from "../features.js";
 import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 import { MetricsServer } from "./metrics-server.js";
 import { Monitoring } from "./monitoring.js";

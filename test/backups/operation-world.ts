@@ -3,7 +3,6 @@ import { expect, onTestFinished } from "vitest";
 
 import { createAuthority } from "../../manager/certificates/ca/authority.js";
 import { drainKeeper } from "../../manager/features/drain/drains.js";
-import { FEATURES } from "../../manager/features/features.js";
 import type { OperationRequest } from "../../manager/features/volumes/operations/core/operation-request.js";
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
@@ -22,6 +21,7 @@ import type { Change } from "../../manager/store/core/change.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { FEATURES } from "../../node/features.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import type { BackupSettings } from "../../shared/model/backup-policy.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 
 import { expect, test } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import { CORE_KINDS } from "../../manager/monitoring/problems/core/finding.js";
+import { FEATURES } from "../../node/features.js";
 
 test("the reference has one row for each kind of problem that the core or a feature declares", () => {
   const page = readFileSync(new URL("../../docs/reference/problems.md", import.meta.url), "utf8");

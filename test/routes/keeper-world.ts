@@ -4,7 +4,6 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import type { AddressInfo } from "node:net";
 
 import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { certificateLoops } from "../../manager/features/routes/certificates/certificate-keeper.js";
 import type { DnsOrdersOptions } from "../../manager/features/routes/certificates/dns/dns-orders.js";
 import {
@@ -18,6 +17,7 @@ import { describeChange } from "../../manager/monitoring/events/core/describe-ch
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
+import { FEATURES } from "../../node/features.js";
 import { newId, type SecretId } from "../../shared/model/ids.js";
 import { parseRoute, ROUTE_LABEL } from "../../shared/model/route.js";
 import { CHALLENGE_PATH } from "../../shared/model/router.js";

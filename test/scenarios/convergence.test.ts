@@ -5,12 +5,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import {
   NO_TIMERS,
   reconcileService,
 } from "../../manager/orchestration/orchestrator/core/reconcile-service.js";
 import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
+import { FEATURES } from "../../node/features.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { byTier } from "../setup/tier.js";

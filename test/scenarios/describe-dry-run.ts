@@ -6,7 +6,6 @@ import {
   showServiceExplanation,
   showTaskExplanation,
 } from "../../manager/api/services/core/explain/show-explanation.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { FeatureMemory } from "../../manager/leader/core/feature-memory.js";
 import {
   type ExplainContext,
@@ -14,6 +13,7 @@ import {
 } from "../../manager/orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../manager/orchestration/explain/core/explain-task.js";
 import type { Change } from "../../manager/store/core/change.js";
+import { FEATURES } from "../../node/features.js";
 import type { Task } from "../../shared/model/task.js";
 import type { World } from "./world.js";
 

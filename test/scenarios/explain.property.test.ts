@@ -6,9 +6,9 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { dryRunChange } from "../../manager/api/services/core/explain/dry-run-change.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { explainService } from "../../manager/orchestration/explain/core/explain-service.js";
 import { showSteps } from "../../manager/orchestration/explain/core/show-steps.js";
+import { FEATURES } from "../../node/features.js";
 import type { PlannedStep as ShownStep } from "../../shared/docker-api/plan-and-explain.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { byTier } from "../setup/tier.js";

@@ -1,10 +1,10 @@
 // Primaries from the flags and Compose files to the state of hosts and to what commands report.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { NodeNetworksIndex } from "../../manager/networks/state/core/node-networks.js";
+import { FEATURES } from "../../node/features.js";
 import { rankedRole } from "../../shared/model/primary.js";
 import type { TaskRole } from "../../shared/model/task.js";
 import { NameIndex } from "../../worker/network/dns/core/dns-answers.js";

@@ -1,7 +1,6 @@
 /** A preset of `World`: the stack `shop` with its watches, steady visitors, and the notifications. Nothing is undone. */
 import { onTestFinished } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
 import { RecentTraffic } from "../../manager/features/routes/traffic/recent-traffic.js";
 import {
@@ -19,6 +18,7 @@ import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { releaseRecords } from "../../manager/store/records/core/read-releases.js";
 import { updateRecord } from "../../manager/store/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { FEATURES } from "../../node/features.js";
 import type { Operation } from "../../shared/docker-api/operation.js";
 import type { DeploymentEnd, ReleaseSource } from "../../shared/docker-api/release.js";
 import type { RouteTraffic } from "../../shared/model/traffic.js";

@@ -9,7 +9,6 @@ import {
   planRollbackToRevision,
   planServiceRollback,
 } from "../../manager/api/services/core/service-changes.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { directoryKeeper } from "../../manager/features/volumes/records/directory-keeper.js";
 import { volumeKeeper } from "../../manager/features/volumes/records/volume-keeper.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
@@ -31,6 +30,7 @@ import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
+import { FEATURES } from "../../node/features.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";

@@ -20,7 +20,6 @@ import {
   type LogReaderOptions,
 } from "../../manager/dispatcher/node-access/logs/log-reader.js";
 import { UsageReader } from "../../manager/dispatcher/node-access/tunnels/usage-reader.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { IMAGE_STORE } from "../../manager/features/images/memory.js";
 import { VOLUME_ACCESS, type VolumesOfNodes } from "../../manager/features/volumes/memory.js";
 import { FeatureMemory } from "../../manager/leader/core/feature-memory.js";
@@ -29,6 +28,7 @@ import { NO_OBSERVATIONS } from "../../manager/orchestration/orchestrator/core/l
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import { recordChange } from "../../manager/store/records/core/read-records.js";
 import type { Store } from "../../manager/store/store.js";
+import { FEATURES } from "../../node/features.js";
 import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { NodeSpec } from "../../shared/docker-api/node-spec.js";

@@ -1,10 +1,10 @@
 /** A project whose services mount directories of their hosts, in a new simulated swarm for each test. */
 import { afterEach, beforeEach, expect } from "vitest";
 
-import { FEATURES } from "../../manager/features/features.js";
 import { findProblems } from "../../manager/monitoring/problems/core/find-problems.js";
 import type { Finding } from "../../manager/monitoring/problems/core/finding.js";
 import { ruleInput } from "../../manager/monitoring/problems/rule-input.js";
+import { FEATURES } from "../../node/features.js";
 import { nodeHostname } from "../../shared/model/node.js";
 import { isPlaced, type Task } from "../../shared/model/task.js";
 import { ReleasedProject } from "./released-project.js";

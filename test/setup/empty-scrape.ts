@@ -1,5 +1,5 @@
 /** The metrics of a host outside a cluster: all of them are declared there, most without a value. */
-import { FEATURES } from "../../manager/features/features.js";
+import { FEATURES } from "../../node/features.js";
 import { MetricRegistry } from "../../node/monitoring/metric-registry.js";
 import { Monitoring } from "../../node/monitoring/monitoring.js";
 import { Measurements } from "../../shared/metrics/measurements.js";

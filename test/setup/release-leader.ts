@@ -1,9 +1,9 @@
 /** Carries out the deployments that an `ApiFixture` accepts. */
 import type { ApiHost } from "../../manager/api/api-host.js";
-import { FEATURES } from "../../manager/features/features.js";
 import { releaseLoops } from "../../manager/features/stacks/deployments/release-loops.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
+import { FEATURES } from "../../node/features.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { testLogger } from "./bug-watch.js";

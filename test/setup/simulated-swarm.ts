@@ -2,11 +2,11 @@
  * The real API and leader with the simulated hosts of the transcripts, for tests of commands that
  * wait. Time passes only while a command, or the test, sleeps.
  */
-import { FEATURES } from "../../manager/features/features.js";
 import { imageChangeKeeper } from "../../manager/features/routes/image-change/image-change.js";
 import { routerKeeper } from "../../manager/features/routes/router-keeper.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { problemKeeper } from "../../manager/monitoring/problems/problem-keeper.js";
+import { FEATURES } from "../../node/features.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";

@@ -8,7 +8,9 @@ export function featuresInCore(tree: Tree): Finding[] {
     .filter(({ path }) => areaOf(path) === "manager" && !path.startsWith(FEATURES) && !isTest(path))
     .flatMap(({ imports, path }) =>
       imports
-        .filter(({ target = "" }) => target.startsWith(FEATURES) && !wiresList(path, target))
+        .filter(
+          ({ target = "" }) => target.startsWith(FEATURES) && !takesDeclarations(path, target),
+        )
         .map(({ line, target }) => ({
           path,
           line,
@@ -17,7 +19,7 @@ export function featuresInCore(tree: Tree): Finding[] {
     );
 }
 
-/** The files at the top of `manager/` hand the list of features to the core. */
-function wiresList(path: string, target: string): boolean {
-  return /^manager\/[^/]+$/.test(path) && !target.slice(FEATURES.length).includes("/");
+/** The files at the top of `manager/` get the declarations, and hand them to the core. */
+function takesDeclarations(path: string, target: string): boolean {
+  return /^manager\/[^/]+$/.test(path) && target === `${FEATURES}feature.ts`;
 }

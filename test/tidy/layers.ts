@@ -52,6 +52,8 @@ function violationBetweenAreas({ path }: SourceFile, { target }: Import): string
   if (allowed === undefined || allowed.includes(areaOf(target))) return undefined;
   // Files at the root (package.json) may be used by tests only.
   if (isTest(path) && ["test", ""].includes(areaOf(target))) return undefined;
+  // The tests of a manager run it with the daemon's features.
+  if (isTest(path) && target === "node/features.ts") return undefined;
   return `imports ${target}: ${areaOf(path)}/ may import only ${allowed.join(", ")}`;
 }
 

@@ -9,19 +9,7 @@ const PARENTS =
   /^(?:\w+\/features|bench(?:\/trouble)?|dashboard|deploy\/demo|test(?:\/\w+)?|worker)\/([^/]+)\//;
 
 /** These files name the features, so a removal edits them. */
-const LISTS = [
-  "cli/features/features.ts",
-  "dashboard/pages/service-page.tsx",
-  "manager/features/features.ts",
-  "node/as-worker/worker.ts",
-  "shared/features/features.ts",
-  // Programs for developers.
-  "bench/main.ts",
-  "bench/trouble/rounds.ts",
-  "deploy/demo/main.ts",
-  "test/sim/main.ts",
-  "test/sim/mutations/mutants.ts",
-];
+const LISTS = ["cli/features/features.ts", "node/features.ts", "shared/features/features.ts"];
 
 export function importsOfRemovableFeatures(tree: Tree): Finding[] {
   return [...tree.values()]

@@ -9,22 +9,11 @@ import {
 } from "../../shared/features/autoscaling/node-load.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import { variablesToMask } from "../../shared/model/mask-variables.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import type { Assignment } from "../agent/core/apply-assignments.js";
 import { maskOutput } from "../agent/output-mask.js";
-import type { Engine, Prober, UsageSource } from "../engine/engine.js";
-import type { Router } from "../routes/router.js";
+import type { Prober } from "../engine/engine.js";
+import type { WorkerContext } from "../worker-feature.js";
 import { printedNumber } from "./core/printed-number.js";
 import { readIdleTime } from "./idle-time.js";
-
-export interface LoadReporterOptions {
-  readonly engine: Pick<Engine, "observe" | "prober"> & UsageSource;
-  readonly tasks: () => ReadonlyMap<TaskId, Assignment>;
-  readonly router: Pick<Router, "requestsInFlight"> | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 /**
  * The time limit of a call to the engine. By then, the leader has stopped waiting for the answer.
@@ -32,19 +21,19 @@ export interface LoadReporterOptions {
 const ENGINE_LIMIT_MS = 2 * LOAD_COMMAND_LIMIT_MS;
 
 export class LoadReporter {
-  readonly #options: LoadReporterOptions;
+  readonly #context: WorkerContext;
   /**
    * The prober of each task is kept as long as its process and command stay the same, because a
    * prober starts no command while an earlier one that timed out still runs.
    */
   readonly #probers = new Map<TaskId, { readonly key: string; readonly prober: Prober }>();
 
-  constructor(options: LoadReporterOptions) {
-    this.#options = options;
+  constructor(context: WorkerContext) {
+    this.#context = context;
   }
 
   async report({ CpuOf }: NodeLoadRequest): Promise<NodeLoadReport> {
-    const { clock, router } = this.#options;
+    const { clock, router } = this.#context;
     const [cpuMs, requests] = await Promise.all([
       this.#unlessFailing(this.#readCpuTimes(new Set(CpuOf as readonly TaskId[]))),
       router && this.#unlessFailing(router.requestsInFlight()),
@@ -78,7 +67,7 @@ export class LoadReporter {
   async #readCpuTimes(taskIds: ReadonlySet<TaskId>): Promise<Record<string, number>> {
     if (taskIds.size === 0) return {};
     const signal = AbortSignal.timeout(ENGINE_LIMIT_MS);
-    const usages = await this.#options.engine.readUsage(signal, taskIds);
+    const usages = await this.#context.engine.readUsage(signal, taskIds);
     return Object.fromEntries([...usages].map(([taskId, { cpuMs }]) => [taskId, cpuMs]));
   }
 
@@ -87,7 +76,7 @@ export class LoadReporter {
     command: readonly string[],
     signal: AbortSignal,
   ): Promise<Prober | undefined> {
-    const { engine, tasks } = this.#options;
+    const { engine, tasks } = this.#context;
     for (const known of this.#probers.keys()) if (!tasks().has(known)) this.#probers.delete(known);
     if (!tasks().has(taskId)) return undefined;
     const container = await engine.observe(taskId, signal);
@@ -103,7 +92,7 @@ export class LoadReporter {
   }
 
   #mask(taskId: TaskId, command: readonly string[], output: string): string {
-    const assignment = this.#options.tasks().get(taskId);
+    const assignment = this.#context.tasks().get(taskId);
     const variables = variablesToMask(assignment?.template?.template.ContainerSpec, command);
     return maskOutput(output, variables, assignment);
   }
@@ -113,7 +102,7 @@ export class LoadReporter {
     try {
       return await reading;
     } catch (error) {
-      this.#options.logger[isBug(error) ? "warn" : "debug"]({ error }, "cannot measure the load");
+      this.#context.logger[isBug(error) ? "warn" : "debug"]({ error }, "cannot measure the load");
       return undefined;
     }
   }

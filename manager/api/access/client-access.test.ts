@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
+import { FEATURES } from "../../../node/features.js";
 import type { ApiRoute } from "../../../shared/api-routes.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
@@ -12,7 +13,6 @@ import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certifi
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
-import { FEATURES } from "../../features/features.js";
 import { beginOperation } from "../../leader/operations/operation-records.js";
 import { apiRoutes } from "../api-routes.js";
 

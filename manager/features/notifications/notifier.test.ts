@@ -1,6 +1,7 @@
 /** Notifiers on one store and a manual clock, with real receivers. */
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
+import { FEATURES } from "../../../node/features.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Problem } from "../../../shared/docker-api/problem.js";
 import { Measurements } from "../../../shared/metrics/measurements.js";
@@ -30,7 +31,6 @@ import { createMemoryStore } from "../../store/memory-store.js";
 import { findRecord } from "../../store/records/core/read-records.js";
 import { createRecord, removeRecord } from "../../store/records/write-records.js";
 import type { Store } from "../../store/store.js";
-import { FEATURES } from "../features.js";
 import { Notifier } from "./notifier.js";
 
 /** Records the delays, so that a test advances to the next request and no further. */

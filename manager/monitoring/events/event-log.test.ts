@@ -1,6 +1,7 @@
 /** Which changes of the store are events, and what the events say. */
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../node/features.js";
 import type { NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
@@ -16,7 +17,6 @@ import {
   sampleStatus,
 } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
-import { FEATURES } from "../../features/features.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 
+import { FEATURES } from "../../../node/features.js";
 import type { Service } from "../../../shared/model/service.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
@@ -10,7 +11,6 @@ import {
   sampleService,
   sampleTask,
 } from "../../../test/samples/objects.js";
-import { FEATURES } from "../../features/features.js";
 import { runLoops } from "../../leader/loops/control-loop.js";
 import type { Change } from "../../store/core/change.js";
 import { Head } from "../../store/core/head.js";

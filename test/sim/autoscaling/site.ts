@@ -4,8 +4,8 @@ import { acceptSpec, updateChange } from "../../../manager/api/services/accept-s
 import { Autoscaler } from "../../../manager/features/autoscaling/autoscaler.js";
 import { findScalingLimits } from "../../../manager/features/autoscaling/core/scaling-limits.js";
 import { servingTasks } from "../../../manager/features/autoscaling/core/serving-tasks.js";
-import { FEATURES } from "../../../manager/features/features.js";
 import { runLoops } from "../../../manager/leader/loops/control-loop.js";
+import { FEATURES } from "../../../node/features.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";

@@ -4,7 +4,6 @@
  */
 import { RecentlyReleased } from "../../../manager/allocation/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
-import { FEATURES } from "../../../manager/features/features.js";
 import { publishRoutes } from "../../../manager/features/routes/route-publisher.js";
 import { directoryKeeper } from "../../../manager/features/volumes/records/directory-keeper.js";
 import { volumeKeeper } from "../../../manager/features/volumes/records/volume-keeper.js";
@@ -14,6 +13,7 @@ import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
 import type { StoreAccess } from "../../../manager/store/store-access.js";
+import { FEATURES } from "../../../node/features.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { ClusterId, NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";

@@ -1,5 +1,4 @@
 /** The real keeper of problems and its rules, in a simulated cluster. */
-import { FEATURES } from "../../../manager/features/features.js";
 import { findProblems } from "../../../manager/monitoring/problems/core/find-problems.js";
 import type { Finding } from "../../../manager/monitoring/problems/core/finding.js";
 import { problemKeeper } from "../../../manager/monitoring/problems/problem-keeper.js";
@@ -7,6 +6,7 @@ import {
   type ManagerStatuses,
   ruleInput,
 } from "../../../manager/monitoring/problems/rule-input.js";
+import { FEATURES } from "../../../node/features.js";
 import type { SimCluster } from "./sim-cluster.js";
 
 /** Adds the keeper to the loops of each leader. */

@@ -1,7 +1,6 @@
 /** A simulated cluster with one stack. Deployments, watches, the orchestration and the agents are the real code. */
 import { EventEmitter } from "node:events";
 
-import { FEATURES } from "../../../manager/features/features.js";
 import { ROUTERS } from "../../../manager/features/routes/memory.js";
 import { routerKeeper } from "../../../manager/features/routes/router-keeper.js";
 import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
@@ -11,6 +10,7 @@ import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { listRecords, recordChange } from "../../../manager/store/records/core/read-records.js";
+import { FEATURES } from "../../../node/features.js";
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { TaskId } from "../../../shared/model/ids.js";

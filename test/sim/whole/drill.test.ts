@@ -9,9 +9,9 @@ import {
   splitSpec,
 } from "../../../manager/api/services/core/service-changes.js";
 import { predictLosses } from "../../../manager/features/drill/core/predict-loss.js";
-import { FEATURES } from "../../../manager/features/features.js";
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
 import type { Change } from "../../../manager/store/core/change.js";
+import { FEATURES } from "../../../node/features.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { JudgedLoss, Loss } from "../../../shared/docker-api/drill.js";
 import { MIN_AVAILABLE_LABEL, minAvailable } from "../../../shared/model/availability.js";

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { RouterReport } from "../../../../shared/model/route-table.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
@@ -15,7 +16,6 @@ import { EventLog } from "../../../monitoring/events/event-log.js";
 import type { Change } from "../../../store/core/change.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { createRecord, removeRecord } from "../../../store/records/write-records.js";
-import { FEATURES } from "../../features.js";
 import { NotificationLog } from "../../notifications/notification-log.js";
 import { routeHealthMetrics } from "../monitoring/core/route-health-metrics.js";
 import { RoutePublisher } from "../route-publisher.js";

@@ -1,6 +1,7 @@
 /** Archives, and restores beside the live data, through the keeper. */
 import { describe, expect, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import { runAtOnce } from "../../../../shared/core/steps.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Archive } from "../../../../shared/records/backups.js";
@@ -8,7 +9,6 @@ import { N1, type OperationWorld } from "../../../../test/backups/operation-worl
 import { emptyDisks, promote, start } from "../../../../test/backups/replicated-world.js";
 import { sampleService } from "../../../../test/samples/objects.js";
 import { predictDrain } from "../../drain/core/predict-drain.js";
-import { FEATURES } from "../../features.js";
 import { showBackups } from "../api/core/show-backups.js";
 import { findRestoredCopy } from "../backups/core/restored-copy.js";
 import { allHelpers } from "../backups/operation-helpers.js";

@@ -1,12 +1,12 @@
 /** Operations on volumes whose services and nodes change meanwhile. */
 import { describe, expect, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { N1, N2, OperationWorld } from "../../../../test/backups/operation-world.js";
 import { sampleService } from "../../../../test/samples/objects.js";
 import { dryRunService } from "../../../orchestration/explain/core/explain-service.js";
 import { NO_OBSERVATIONS } from "../../../orchestration/orchestrator/core/leader-observations.js";
-import { FEATURES } from "../../features.js";
 
 const DB = "db" as ServiceId;
 const RECOVER = { recover_after: "10s", stop: "true" };

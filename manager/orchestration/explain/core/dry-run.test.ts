@@ -1,6 +1,7 @@
 /** A dry run terminates for any clock reading, and reports when it was truncated. */
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import { completeServiceSpec } from "../../../../shared/docker-api/defaults.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
@@ -10,7 +11,6 @@ import {
   sampleService,
   sampleTask,
 } from "../../../../test/samples/objects.js";
-import { FEATURES } from "../../../features/features.js";
 import type { Change } from "../../../store/core/change.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { NO_OBSERVATIONS } from "../../orchestrator/core/leader-observations.js";

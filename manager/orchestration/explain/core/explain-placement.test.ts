@@ -1,6 +1,7 @@
 /** Nodes that reject a task are counted per filter and ordered by closest match. */
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
@@ -11,7 +12,6 @@ import {
   sampleService,
   sampleTask,
 } from "../../../../test/samples/objects.js";
-import { FEATURES } from "../../../features/features.js";
 import { createMemoryStore, type MemoryStore } from "../../../store/memory-store.js";
 import { SimulatedState } from "./simulated-state.js";
 import { type WaitingTasks, waitingTasks } from "./waiting-tasks.js";

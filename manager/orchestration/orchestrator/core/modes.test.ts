@@ -1,6 +1,7 @@
 /** Plans for services of each mode, for given nodes and tasks. */
 import { describe, expect, test } from "vitest";
 
+import { FEATURES } from "../../../../node/features.js";
 import type { ServiceMode } from "../../../../shared/docker-api/service-spec.js";
 import type { RestartPolicy } from "../../../../shared/docker-api/task-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
@@ -13,7 +14,6 @@ import {
   sampleTask,
   type TaskSketch,
 } from "../../../../test/samples/objects.js";
-import { FEATURES } from "../../../features/features.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import type { Action } from "./action.js";
 import { NO_TIMERS, reconcileService } from "./reconcile-service.js";

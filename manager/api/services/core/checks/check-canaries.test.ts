@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../../node/features.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
-import { FEATURES } from "../../../../features/features.js";
 import { checkService } from "./check-service.js";
 
 const ROUTED = { "skep.canary": "1", "skep.route": "shop.test:80" };

@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../../node/features.js";
 import { completeServiceSpec } from "../../../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { checkShape } from "../../../../../shared/docker-api/validate.js";
 import { ClusterError } from "../../../../../shared/errors/cluster-error.js";
-import { FEATURES } from "../../../../features/features.js";
 import { splitSpec } from "../service-changes.js";
 import { checkService } from "./check-service.js";
 

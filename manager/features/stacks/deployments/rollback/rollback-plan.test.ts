@@ -1,12 +1,12 @@
 /** The plan of an automatic undo that leaves some services as they are. */
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../../node/features.js";
 import { runAtOnce } from "../../../../../shared/core/steps.js";
 import { seededRandom } from "../../../../../shared/ports/random.js";
 import { ReleasedProject } from "../../../../../test/setup/released-project.js";
 import { NO_OBSERVATIONS } from "../../../../orchestration/orchestrator/core/leader-observations.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
-import { FEATURES } from "../../../features.js";
 import { planRollback } from "./rollback-plan.js";
 
 const DATA = "volumes: [data:/data]";

@@ -1,12 +1,12 @@
 // A single task has started on another host, and the host of its anonymous volume returns.
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../../node/features.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { ReleasedProject, web } from "../../../../../test/setup/released-project.js";
 import { findProblems } from "../../../../monitoring/problems/core/find-problems.js";
 import { ruleInput } from "../../../../monitoring/problems/rule-input.js";
 import { anonymousCopies } from "../../../../scheduling/volumes/core/model/anonymous-volumes.js";
-import { FEATURES } from "../../../features.js";
 
 const SETTLE_MS = 20_000;
 

@@ -1,11 +1,11 @@
 /** Failed moves, and the status messages. Complete rebalances are tested in `test/scenarios/`. */
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../../../../node/features.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { RebalanceProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { sampleNode, sampleService, sampleTask } from "../../../../../test/samples/objects.js";
-import { FEATURES } from "../../../../features/features.js";
 import { applyCommand } from "../../../../store/core/apply.js";
 import type { Change } from "../../../../store/core/change.js";
 import { emptyReplicatedState } from "../../../../store/core/replicated-state.js";
