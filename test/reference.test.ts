@@ -41,12 +41,12 @@ test.each([
 });
 
 // The command line cannot import the declarations, which are part of the manager.
+// The names are plain strings, so that a removed route does not fail the build that this test needs.
 test("cli/daemon/repeatable-writes.ts is up to date", async () => {
   const lines = [
     "/** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */",
-    'import type { ApiRoute } from "../../shared/api-routes.js";',
     "",
-    "export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([",
+    "export const REPEATABLE_WRITES: ReadonlySet<string> = new Set([",
     ...routesByPath()
       .filter(({ isRepeatable }) => isRepeatable)
       .map(({ name }) => `  "${name}",`),

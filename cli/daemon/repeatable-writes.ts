@@ -1,7 +1,6 @@
 /** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */
-import type { ApiRoute } from "../../shared/api-routes.js";
 
-export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
+export const REPEATABLE_WRITES: ReadonlySet<string> = new Set([
   "POST /auth",
   "DELETE /configs/:id",
   "POST /configs/:id/update",
