@@ -16,6 +16,9 @@ read -ra standby_mib <<< "$STANDBY_MIB"
 sleep() { free_mib=\${primary_mib[look++]}; [[ $free_mib ]]; }
 stat() { echo "$free_mib 1048576 0 0"; }
 jq() { echo patroni; }
+grep() { if [[ $* == *postmaster.pid ]]; then [[ $SERVER == stopping ]]; else command grep "$@"; fi; }
+pg_controldata() { echo "Database cluster state:               $DATA"; }
+pg_ctl() { echo "pg_ctl $*"; }
 timeout() { "\${@:2}"; }
 wget() {
   [[ $* != */switchover ]] || echo "asks for a switchover"
@@ -32,20 +35,33 @@ interface Members {
   readonly primary: readonly number[];
   readonly standbys: readonly [number, number];
   readonly notStreaming?: string;
+  /** The states in the primary's `postmaster.pid` and control file. */
+  readonly server?: "ready" | "starting" | "stopping";
+  readonly data?: string;
 }
 
-function handsOver({ notStreaming = "none", primary, standbys }: Members): boolean {
+function outputOf(members: Members): string {
+  const {
+    data = "in production",
+    notStreaming = "none",
+    primary,
+    server = "ready",
+    standbys,
+  } = members;
   const env = {
     PATH: process.env["PATH"],
     PROGRAM,
     PRIMARY_MIB: primary.join(" "),
     STANDBY_MIB: standbys.join(" "),
     NOT_STREAMING: notStreaming,
+    SERVER: server,
+    DATA: data,
   };
   const script = `${STAND_INS}\neval "$PROGRAM"\ntrue`;
-  const output = execFileSync("bash", ["--norc", "-c", script], { env, encoding: "utf8" });
-  return output.includes("asks for a switchover");
+  return execFileSync("bash", ["--norc", "-c", script], { env, encoding: "utf8" });
 }
+
+const handsOver = (members: Members) => outputOf(members).includes("asks for a switchover");
 
 const FULL = [30, 30, 30];
 
@@ -60,4 +76,22 @@ test.each<[string, Members]>([
   ["its disk is full only for moments", { primary: [30, 30, 100, 30, 30], standbys: [200, 200] }],
 ])("a primary keeps its role if %s", (_, members) => {
   expect(handsOver(members)).toBe(false);
+});
+
+const ROOM = [200, 200, 200];
+
+test.each([
+  ["on a full disk", FULL, "stopping", "in production", true],
+  [
+    "during a crash recovery, although the disk has room again",
+    ROOM,
+    "stopping",
+    "in crash recovery",
+    true,
+  ],
+  ["that writes its checkpoint", ROOM, "stopping", "shutting down", false],
+  ["that has not begun, during a crash recovery", ROOM, "starting", "in crash recovery", false],
+] as const)("a shutdown %s is made immediate or not", (_, primary, server, data, isImmediate) => {
+  const output = outputOf({ primary, standbys: [200, 200], server, data });
+  expect(output.includes("--mode=immediate")).toBe(isImmediate);
 });
