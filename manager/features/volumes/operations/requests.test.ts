@@ -1,9 +1,12 @@
 import { expect, test } from "vitest";
 
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { N1, N2, OperationWorld } from "../../../../test/backups/operation-world.js";
+import { sampleService, sampleTask } from "../../../../test/samples/objects.js";
 import { backupLogOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { CHANGES_PER_COMMAND_MAX } from "../../../store/limits.js";
 import { showBackups } from "../api/core/show-backups.js";
+import { previewOperation } from "./core/request.js";
 import { disconnectRepository } from "./requests.js";
 
 test("a volume that no service has used is moved", async () => {
@@ -109,4 +112,34 @@ test("the backups of a former replica end when its volume is removed", async () 
   world.ports.onChange();
   await world.pass(70);
   expect(status()).toMatchObject({ HasPolicy: false, Problems: [], Snapshots: [{}] });
+});
+
+async function migrate(world: OperationWorld, stack: string): Promise<void> {
+  const name = `${stack}_migrate`;
+  const { revision, service } = sampleService({ id: name, name, mode: { ReplicatedJob: {} } });
+  const frame = { ...service.frame, Labels: { [STACK_LABEL]: stack } };
+  const task = sampleTask({ id: name, service: name, node: N1, state: "complete" });
+  await world.apply(
+    { kind: "create-service", service: { ...service, frame }, revision },
+    { kind: "create-task", task },
+  );
+  await world.pass(1);
+}
+
+test("a restore warns of the migrations of its stack that ran after its backup", async () => {
+  const world = await OperationWorld.start({ a: { keep: "all" } });
+  const { frame, id: serviceId, revision } = world.view.serviceByName("db")!;
+  const Labels = { ...frame.Labels, [STACK_LABEL]: "shop" };
+  await world.apply({ kind: "update-service", serviceId, revision, frame: { ...frame, Labels } });
+  const warnings = () =>
+    previewOperation(world.view, { operation: "restore", volumes: ["a"] }).warnings;
+  await world.run("backup");
+  await migrate(world, "blog");
+  expect(warnings()).toEqual([]);
+  await migrate(world, "shop");
+  expect(warnings()).toEqual([
+    expect.stringMatching(/^migration shop_migrate ran after this backup.*`skep run migrate`/),
+  ]);
+  await world.run("backup");
+  expect(warnings()).toEqual([]);
 });

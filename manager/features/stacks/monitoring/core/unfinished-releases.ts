@@ -1,5 +1,6 @@
 /** Finds the stacks whose deployment has ended while a host was missing, so that no watch judges their new versions. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
+import { isMigration } from "../../../../../shared/model/migration.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { shortName } from "../../../../../shared/model/stack.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
@@ -8,7 +9,7 @@ import { listRecords } from "../../../../store/records/core/read-records.js";
 import { hasVersionOf, releaseRecords } from "../../../../store/records/core/read-releases.js";
 import { awaitedHost } from "../../deployments/core/lost-hosts.js";
 import { undoTarget } from "../../releases/core/history.js";
-import { isMigration, waitsToMigrate } from "../../releases/core/migrations.js";
+import { waitsToMigrate } from "../../releases/core/migrations.js";
 
 export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.unfinished">[] {
   const findings: Finding<"release.unfinished">[] = [];

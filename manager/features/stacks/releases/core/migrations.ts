@@ -1,6 +1,7 @@
 /** Distinguishes migrations from servers. While they run, only their specs differ. */
 import type { Release, ReleasedService } from "../../../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
+import { isMigration } from "../../../../../shared/model/migration.js";
 import { isRouted } from "../../../../../shared/model/route.js";
 import { isScheduled } from "../../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../../shared/model/service.js";
@@ -37,11 +38,6 @@ export function hasCompleted(view: StoreView, { id }: Service): boolean {
     tasks.every(({ status }) => isTerminal(status.state)) &&
     tasks.some(({ revision, status }) => revision === newest && status.state === "complete")
   );
-}
-
-/** Whether the service is a job without a schedule, whatever it does. */
-export function isMigration({ frame }: Service): boolean {
-  return isJob(frame) && !isScheduled(frame);
 }
 
 /** Whether the job got a run at this time or later, and no task of that run has had a host yet. */

@@ -34,6 +34,7 @@ import { epochOf } from "../../../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { groupOf } from "../../records/core/volume-group.js";
+import { laterMigrationWarnings } from "./backup-log/later-migrations.js";
 import { isVolumeKey } from "./backup-log/listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
 import { checkRestoredCopy } from "./backups/restore-beside.js";
@@ -92,7 +93,11 @@ function previewKind(view: StoreView, asked: Extended<OperationRequest>): Previe
     const chosen = asked.operation === "restore" ? (recordedBackups(view, asked) ?? []) : [];
     return {
       volumes,
-      warnings: [...backupWarnings(chosen), ...distributedWarnings(view, data, asked)],
+      warnings: [
+        ...backupWarnings(chosen),
+        ...laterMigrationWarnings(view, chosen),
+        ...distributedWarnings(view, data, asked),
+      ],
     };
   }
   switch (asked.operation) {
@@ -139,6 +144,7 @@ function previewReplacement(
   const unchanged = asked.operation === "move" ? [] : volumes.filter(keepsContent);
   const warnings = [
     ...backupWarnings(backups),
+    ...laterMigrationWarnings(view, backups),
     ...unfinishedWarnings(view, sources),
     ...unchanged.map(
       (key) =>
