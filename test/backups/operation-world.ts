@@ -63,6 +63,8 @@ export class OperationWorld {
   crashesOn: NodeId | undefined;
   /** The service whose tasks run there all the same. */
   survivor: string | undefined;
+  /** Tasks on this node neither run nor fail yet. */
+  startsSlowlyOn: NodeId | undefined;
   readonly #random = seededRandom("operations");
   #term = new AbortController();
 
@@ -302,6 +304,7 @@ export class OperationWorld {
         if (task.replaces !== undefined && desired === "ready" && status.state !== "ready")
           tx.apply({ kind: "observe-task", taskId, status: { ...status, state: "ready" } });
         if (desired === "ready" || desired === status.state) continue;
+        if (desired === "running" && this.startsSlowlyOn === node.id) continue;
         if (desired === "running" && this.api) this.#createVolumes(tx, node, task);
         const started =
           this.crashesOn === node.id && serviceId !== this.survivor ? "failed" : "running";

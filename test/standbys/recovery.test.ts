@@ -5,6 +5,7 @@ import { findUnsentWrites } from "../../manager/features/volumes/monitoring/core
 import { recoveryOf } from "../../manager/features/volumes/operations/core/replace/recovery-outlook.js";
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
@@ -182,6 +183,37 @@ describe("the loss of a primary", () => {
     await site.world.pass(30);
     expect(site.world.running).toEqual(ON_N1);
     expect(site.world.disks.slice(0, 2)).toEqual(["n1 a=unsent", "n1 b=unsent"]);
+  });
+
+  test("stays on the standby if a task has served there briefly, and its successor fails", async () => {
+    const site = await written({ services: { db: { a: {} } } });
+    const { world } = site;
+    await site.lose("n1");
+    while (!world.running.includes("db on n2")) await world.pass(1);
+    world.write("new");
+    world.crashesOn = N2;
+    const [task] = world.view.tasksOfNode(N2);
+    await world.apply({ kind: "want-task", taskId: task!.id, desired: "shutdown" });
+    await site.bringBack("n1");
+    await world.pass(30);
+    expect(currentCopy(site.volume())?.nodeId).toBe(N2);
+  });
+
+  test("does not count a task that has failed on the standby's host before", async () => {
+    const site = await written({ nodes: ["n1", "n2"], services: { db: { a: {} } } });
+    const { world } = site;
+    const [task] = world.view.tasksOfNode(N1);
+    const status = { ...task!.status, state: "failed" } as const;
+    await world.apply({ kind: "observe-task", taskId: task!.id, status });
+    await world.pass(10);
+    await world.run("move", { nodeId: N2 });
+    await world.pass(10);
+    world.startsSlowlyOn = N1;
+    await site.lose("n2");
+    await world.pass(10);
+    await site.bringBack("n2");
+    await world.pass(20);
+    expect(currentCopy(site.volume())?.nodeId).toBe(N1);
   });
 
   test.each([

@@ -44,7 +44,7 @@ export function planFailback(input: VolumePlanningInput, key: string): Step | un
   const copy = currentCopy(volume);
   // A restored state does not know what has run since.
   if (copy?.unstarted === undefined || copy.doubt !== undefined) return undefined;
-  const { nodeId, unstarted } = copy;
+  const { unstarted } = copy;
   const slots = slotsOf(view, [volume])
     .filter(
       (user) =>
@@ -54,8 +54,11 @@ export function planFailback(input: VolumePlanningInput, key: string): Step | un
     .map((user) => ({
       name: slotName(user),
       writes: writesToVolumes(view, user.service),
-      tasks: tasksOfUser(view, user).filter((task) => task.nodeId === nodeId),
+      tasks: tasksOfUser(view, user).filter((task) => isOnCopy(task, copy)),
     }));
+  const asStarted = (): Volume[] => groupOf(view, key).map((member) => withUnstarted(member, []));
+  if (slots.some(({ tasks, writes }) => writes && tasks.some(hasRunUntilStopped)))
+    return change({ volumes: asStarted() });
   const waiting = slots.filter(
     ({ name, tasks }) => unstarted.includes(name) && !tasks.some(isRunning),
   );
@@ -63,9 +66,7 @@ export function planFailback(input: VolumePlanningInput, key: string): Step | un
   if (isWritten || waiting.length < unstarted.length) {
     const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
     const left = waiting.map(({ name }) => name);
-    const volumes = isWritten
-      ? groupOf(view, key).map((volume) => withUnstarted(volume, []))
-      : [withUnstarted(volume, left)];
+    const volumes = isWritten ? asStarted() : [withUnstarted(volume, left)];
     return waitUpTo(input, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
   }
   const recovery = volume.backups.history.find(({ id }) => id === copy.origin.operationId);
@@ -129,6 +130,16 @@ function keepsRunning({ frame, schedule }: Service): boolean {
 
 function writesToVolumes(view: StoreView, { id, revision }: Service): boolean {
   return writableVolumes(view.revision(id, revision)?.template).length > 0;
+}
+
+/** The node may still list tasks from an earlier time as the volume's host, which have failed in its power cut. */
+function isOnCopy(task: Task, { nodeId, origin }: VolumeCopy): boolean {
+  return task.nodeId === nodeId && (isRunning(task) || task.updatedAtMs >= origin.atMs);
+}
+
+/** Such a task has not crashed, however briefly it has run. An update may have stopped it. */
+function hasRunUntilStopped({ ranAtMs, status }: Task): boolean {
+  return ranAtMs !== undefined && status.state === "shutdown";
 }
 
 function isRunning({ status }: Task): boolean {
