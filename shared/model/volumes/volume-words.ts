@@ -14,11 +14,11 @@ export function copyState({ Role, Unreachable }: ClusterVolume): string {
   return [Role, Unreachable && UNREACHABLE[Unreachable]].filter(Boolean).join(", ");
 }
 
-export function copyOrigin({
-  From = "",
-  Kind,
-  MomentAt,
-}: NonNullable<ClusterVolume["Origin"]>): string {
+/** @param hostname the host of the copy */
+export function copyOrigin(
+  { From = "", Kind, MomentAt }: NonNullable<ClusterVolume["Origin"]>,
+  hostname: string | undefined,
+): string {
   if (MomentAt !== undefined) return `taken over from ${From}`;
   const backup = `backup ${From.slice(0, ID_WIDTH)}`.trim();
   return {
@@ -29,6 +29,6 @@ export function copyOrigin({
     restore: `restored from ${backup}`,
     recovery: `recovered from ${backup}`,
     release: `snapshot before release ${From}`,
-    move: `moved from ${From}`,
+    move: From === hostname ? "converted for a standby" : `moved from ${From}`,
   }[Kind];
 }

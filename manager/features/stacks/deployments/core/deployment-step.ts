@@ -156,7 +156,7 @@ export function waitForOperation(
 ): DeploymentStep {
   const row = {
     Name: WAITING_ROW,
-    Text: `${what}: ${step}`,
+    Text: step === "waiting" ? what : `${what}: ${step}`,
     ...(progress && { Progress: { Bytes: progress.bytes, TotalBytes: progress.totalBytes } }),
   };
   const rowsChange = showRows(input, [...serviceRows(input.operation), row]);
