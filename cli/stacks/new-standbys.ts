@@ -1,4 +1,4 @@
-/** Follows the volumes to which a deployment has given a standby. Their first transfer may outlast the deployment. */
+/** Follows the volumes to which a deployment has given a standby, or a new one by moving them. Their first transfer may outlast the deployment. */
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { StandbyStatus } from "../../shared/docker-api/volume.js";
 import { standbySummary, standbyTrouble } from "../../shared/model/standby/standby-words.js";
@@ -17,7 +17,7 @@ interface NewStandby {
 
 /**
  * The release is deployed in any case, so a standby that fails does not fail the command.
- * @param names of the volumes
+ * @param names the names or keys of the volumes
  * @param print gets the progress and the good news. Anything else is a warning.
  */
 export async function awaitNewStandbys(
@@ -30,7 +30,8 @@ export async function awaitNewStandbys(
   const untilMs = clock.nowMs() + WAIT_LIMIT_MS;
   const poller = new Poller(context);
   let standbys = await readStandbys(context, names);
-  if (standbys?.some(isUnderWay)) print(`Making the standby of ${names.join(", ")}`);
+  if (standbys?.some(isUnderWay))
+    print(`Making the standby of ${standbys.map(({ key }) => key).join(", ")}`);
   while (standbys?.some(isUnderWay) && clock.nowMs() < untilMs) {
     poller.backOff();
     await poller.wait(untilMs);
@@ -56,7 +57,9 @@ async function readStandbys(
 ): Promise<NewStandby[] | undefined> {
   const volumes = await unless("failed", client.request("GET /skep/v1/volume-status"));
   return volumes?.flatMap(({ Key: key, Name, Standby: standby }) =>
-    standby !== undefined && names.includes(Name) ? [{ key, standby }] : [],
+    standby !== undefined && (names.includes(Name) || names.includes(key))
+      ? [{ key, standby }]
+      : [],
   );
 }
 

@@ -113,7 +113,9 @@ export function dockerReport(context: CommandContext, flags: Flags): DeployRepor
 }
 
 function awaitedStandbys({ plan }: PlannedDeployment, flags: Flags): readonly string[] {
-  return flags.detach === true ? [] : (plan.NewStandbys?.Volumes ?? []);
+  if (flags.detach === true) return [];
+  const moved = (plan.VolumeMoves ?? []).flatMap(({ Volumes }) => Volumes);
+  return [...(plan.NewStandbys?.Volumes ?? []), ...moved];
 }
 
 /** The routes and address jobs for which the deployment has waited. */
