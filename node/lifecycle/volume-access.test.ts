@@ -157,7 +157,7 @@ test.each<NodeOrder>([
   { kind: "moments" },
   { kind: "drop-snapshots", key: "data" },
   { kind: "round", receiverId: NODE, keys: ["data"] },
-  { kind: "round", receiverId: NODE, keys: ["data"], holdId: "h1" },
+  { kind: "round", receiverId: NODE, keys: ["data"], holdId: "h1", cloneIds: { data: "c2" } },
   { kind: "take-over", revokedBy: "op", volumes: [{ key: "data", copyId: "c1", leaseId: "l1" }] },
 ])("an order for the rounds arrives unchanged, and so does its answer: %j", async (order) => {
   const volume = { key: "data", copyId: "c1", snapshotId: "s1" };

@@ -220,8 +220,11 @@ function standbyOrderFromWire(
   const { clone, dropSnapshots, moments, round, snapshot, takeOver } = order;
   if (isSet(moments)) return { kind: "moments" };
   if (isSet(dropSnapshots)) return { kind: "drop-snapshots", key: dropSnapshots.key };
-  if (isSet(round))
-    return { kind: "round", receiverId: round.nodeId, keys: round.keys, ...held(round) };
+  if (isSet(round)) {
+    const { cloneIds, keys, nodeId: receiverId } = round;
+    const clones = Object.keys(cloneIds).length > 0 && { cloneIds };
+    return { kind: "round", receiverId, keys, ...held(round), ...clones };
+  }
   if (isSet(takeOver)) {
     const volumes = takeOver.volumes.map(({ copyId, key, leaseId }) => ({ key, copyId, leaseId }));
     return { kind: "take-over", revokedBy: takeOver.revokedBy, volumes };

@@ -81,18 +81,38 @@ describe("a former standby", () => {
   });
 });
 
-test("the snapshots of a former primary keep the services from starting empty", async () => {
-  const site = await StandbyWorld.start({ ...TWO_HOSTS, services: { db: { a: {} } } });
-  const { world } = site;
-  await world.setAvailability(N1, "drain");
-  await world.pass(10);
-  await site.lose("n2");
-  await world.setAvailability(N1, "active");
-  await world.apply({ kind: "remove-node", nodeId: N2 });
-  await world.pass(30);
-  expect(world.running).toEqual([]);
-  expect(waitOf(world)).toContain("only snapshots in the pool of n1 remain");
-  expect(await world.skep("volume rm --yes a")).toMatchObject({ status: 0 });
-  await world.pass(30);
-  expect(world.running).toEqual(["db on n1"]);
+describe("a former primary", () => {
+  /** The volume has moved from n1 to n2, which is lost before it has sent anything back. */
+  async function lostAfterMove(): Promise<OperationWorld> {
+    const site = await StandbyWorld.start({ ...TWO_HOSTS, services: { db: { a: {} } } });
+    const { world } = site;
+    world.ports.during("hold", () => world.write("last"));
+    await world.setAvailability(N1, "drain");
+    await world.pass(10);
+    await site.lose("n2");
+    await world.setAvailability(N1, "active");
+    await world.pass(30);
+    return world;
+  }
+
+  test("is named, and started by a user with the content of the move", async () => {
+    const world = await lostAfterMove();
+    expect(world.running).toEqual([]);
+    const [problem] = findStandbyProblems({ nowMs: world.clock.wallMs(), view: world.view });
+    expect(problem?.remedy).toContain("`skep volume revert --standby a`");
+    expect(await world.skep("volume revert --standby --yes a")).toMatchObject({ status: 0 });
+    expect(world.running).toEqual(["db on n1"]);
+    expect(world.ports.find("n1", "a")?.text).toBe("last");
+  });
+
+  test("keeps the services from starting empty after `node rm`", async () => {
+    const world = await lostAfterMove();
+    await world.apply({ kind: "remove-node", nodeId: N2 });
+    await world.pass(30);
+    expect(world.running).toEqual([]);
+    expect(waitOf(world)).toContain("on n1: start it with `skep volume revert --standby a`");
+    expect(await world.skep("volume rm --yes a")).toMatchObject({ status: 0 });
+    await world.pass(30);
+    expect(world.running).toEqual(["db on n1"]);
+  });
 });

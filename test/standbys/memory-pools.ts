@@ -7,7 +7,12 @@ import type { ReplicationReport } from "../../shared/docker-api/pool.js";
 import { FailedPreconditionError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { holderOnStandby } from "../../shared/model/standby/lease-holder.js";
-import type { MomentVolume, NodeMoments, SnapshotName } from "../../shared/model/standby/moment.js";
+import {
+  asMomentOfClones,
+  type MomentVolume,
+  type NodeMoments,
+  type SnapshotName,
+} from "../../shared/model/standby/moment.js";
 import {
   COPY_LEASE,
   type PoolAssignments,
@@ -90,13 +95,19 @@ export class MemoryPools<Content> {
     return this.#answer(this.#moments.get(nodeId) ?? []);
   }
 
-  round(nodeId: NodeId, { keys, receiverId }: RoundOrder): NodeMoments {
+  round(nodeId: NodeId, { cloneIds, keys, receiverId }: RoundOrder): NodeMoments {
     const replication = this.#outgoing(nodeId).find(
       (one) => one.receiverId === receiverId && one.volumes.some(({ key }) => key === keys[0]),
     );
     const moment = replication && this.#send(replication);
     if (!moment || !keys.every((key) => moment.volumes.some((volume) => volume.key === key)))
       throw new UnavailableError(`the round to ${receiverId} has failed`);
+    const volumes = asMomentOfClones(moment.volumes, cloneIds).map((volume) => ({
+      ...volume,
+      content: this.contentOf(receiverId, { key: volume.key, id: volume.snapshotId }),
+    }));
+    if (volumes.length > 0)
+      this.#moments.set(nodeId, [...this.#without(nodeId, keys), { ...moment, volumes }]);
     return this.#answer([moment]);
   }
 

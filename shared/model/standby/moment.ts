@@ -17,6 +17,18 @@ export interface MomentVolume {
   readonly leaseId?: string;
 }
 
+/** The snapshots of a move's last round, as a moment of the copies that are cloned from them. It proves no fence. */
+export function asMomentOfClones(
+  volumes: readonly MomentVolume[],
+  cloneIds: Readonly<Record<string, string>> = {},
+): MomentVolume[] {
+  return Object.entries(cloneIds).flatMap(([key, copyId]) =>
+    volumes
+      .filter((volume) => volume.key === key)
+      .map(({ snapshotId }) => ({ key, copyId, snapshotId })),
+  );
+}
+
 /** The newest moment of a set that is durable on a receiver. */
 export interface ReceivedMoment {
   readonly volumes: readonly MomentVolume[];

@@ -33,6 +33,11 @@ export interface RoundOrder {
   readonly keys: readonly string[];
   /** This is the last round. It fails unless the copies had this hold, and no running container, from its start to its end. */
   readonly holdId?: string;
+  /**
+   * By key, the ids of the copies that the receiver will clone from the last round. The primary stores that round as
+   * a moment of these copies, so a user can start it if the receiver is lost before it has a standby.
+   */
+  readonly cloneIds?: Readonly<Record<string, string>>;
 }
 
 /**

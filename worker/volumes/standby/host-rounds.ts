@@ -10,17 +10,21 @@ import { Wakeup } from "../../../shared/async/wakeup.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import type { NodeMoments, ReceivedMoment } from "../../../shared/model/standby/moment.js";
+import {
+  asMomentOfClones,
+  type NodeMoments,
+  type ReceivedMoment,
+} from "../../../shared/model/standby/moment.js";
 import type { Replication } from "../../../shared/model/standby/replication.js";
 import type { StandbyFigures } from "../../../shared/model/standby/standby-figures.js";
-import type { ReplicationOrder } from "../../../shared/model/standby/standby-orders.js";
+import type { ReplicationOrder, RoundOrder } from "../../../shared/model/standby/standby-orders.js";
 import type { CopyProgress } from "../../../shared/model/volumes/volume-orders.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { AssignedPool } from "../assigned-pool.js";
 import type { Fence } from "../fence/fence.js";
 import type { Snapshots } from "../pool/snapshots.js";
 import { ageMs, type HostTime, inPresentBoot } from "./core/age.js";
-import { type StoredMoment, withoutExpired, withoutKey } from "./core/ledger.js";
+import { type StoredMoment, withMoment, withoutExpired, withoutKey } from "./core/ledger.js";
 import { type ReplicationReports, replicationReports } from "./core/reports.js";
 import { type LedgerFiles, LedgerStore } from "./ledger-store.js";
 import { Receiver } from "./receiver.js";
@@ -146,7 +150,9 @@ export class HostRounds {
       case "round": {
         // Nothing knows the size of a stream before its end.
         const onBytes = (bytes: number): void => onProgress({ bytes, totalBytes: 0 });
-        return { moments: [await this.#senders.round(order, onBytes, signal)], transfers: [] };
+        const moment = await this.#senders.round(order, onBytes, signal);
+        await this.#keepLastRound(order, moment);
+        return { moments: [moment], transfers: [] };
       }
       case "take-over": {
         const moment = await takeOver(this.#parts, order, signal);
@@ -188,6 +194,20 @@ export class HostRounds {
     this.#senders.follow(this.#replications.filter(({ primaryId }) => primaryId === nodeId));
     this.receiver.followAssignments();
     this.#wakeup.wake();
+  }
+
+  /** A failure must not end the move, because a full disk is a reason for one. */
+  async #keepLastRound({ cloneIds, receiverId }: RoundOrder, sent: ReceivedMoment): Promise<void> {
+    const { ledger, now } = this.#parts;
+    const volumes = asMomentOfClones(sent.volumes, cloneIds);
+    if (volumes.length === 0) return;
+    const moment = { primaryId: receiverId, volumes, began: now() };
+    await ledger
+      .save((before) => withMoment(before, moment))
+      .catch((error: unknown) =>
+        this.#options.logger.warn({ error }, "cannot keep the last round"),
+      );
+    this.#report();
   }
 
   async #drop(key: string, signal: AbortSignal): Promise<void> {

@@ -88,6 +88,38 @@ describe("round", () => {
   });
 });
 
+describe("the last round of a move", () => {
+  async function afterLastRound() {
+    const hosts = await twoHosts();
+    const { a, b, clock } = hosts;
+    a.write("db", "2");
+    a.holds.hold({ kind: "hold", holdId: "h", names: ["db"], limitMs: 60_000 });
+    const last = { holdId: "h", cloneIds: { db: "db-b" } };
+    await a.order({ kind: "round", receiverId: b.id, keys: ["db"], ...last });
+    await clock.advance(10_000);
+    return hosts;
+  }
+
+  test("stays on the former primary as a moment of the clone, until a later one arrives", async () => {
+    const { a, b, clock, world } = await afterLastRound();
+    world.assign();
+    a.cutPower();
+    await a.start();
+    expect(a.rounds.reports?.["db"]?.Received).toEqual({ CopyID: "db-b" });
+    expect(contentOf(a, await a.order({ kind: "moments" }))).toEqual(["12"]);
+    b.write("db", "123");
+    world.assign(replication(b, a, ["db"]));
+    await clock.advance(4_000);
+    expect(a.received).toEqual({ db: "123" });
+  });
+
+  test("is forgotten if the move fails", async () => {
+    const { a, clock } = await afterLastRound();
+    await clock.advance(60_000);
+    expect(a.received).toEqual({});
+  });
+});
+
 describe("take-over", () => {
   const volumes = [{ key: "db", copyId: "db-a", leaseId: "lease-db" }];
   const ORDER = { kind: "take-over", revokedBy: "recovery", volumes } as const;

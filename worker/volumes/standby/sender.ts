@@ -20,6 +20,7 @@ import type { AcceptedVolume } from "../../../shared/model/standby/round-message
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Fence } from "../fence/fence.js";
+import type { VolumeHolds } from "../volume-holds.js";
 import { isSameCopy } from "./core/admission.js";
 import { type FailureStreak, withFailure } from "./core/failure-streak.js";
 import { momentWith, snapshotOf, withoutReceived, withShared } from "./core/ledger.js";
@@ -50,6 +51,7 @@ export interface SenderOptions {
   readonly catalog: SnapshotCatalog;
   readonly ledger: LedgerStore;
   readonly fence: Pick<Fence, "isInForce">;
+  readonly holds: Pick<VolumeHolds, "heldNames">;
   /** Limits the first transfers to this receiver. */
   readonly firstTransfers: Limiter;
   readonly counters: { sentBytes: number; failedRounds: number };
@@ -226,10 +228,16 @@ export class Sender {
     }
   }
 
-  /** This host was the standby of these volumes, and now has newer moments on another host. */
+  /**
+   * This host was the standby of these volumes, and now has newer moments on another host. A volume with a hold may be
+   * moving away, and its moment is then the last round of that move.
+   */
   async #forgetReceived(keys: readonly string[]): Promise<void> {
-    const { clock, ledger } = this.#options;
-    const received = keys.filter((key) => momentWith(ledger.current, key) !== undefined);
+    const { clock, holds, ledger } = this.#options;
+    const received = this.#replication.volumes
+      .filter(({ key, name }) => keys.includes(key) && !holds.heldNames().includes(name))
+      .map(({ key }) => key)
+      .filter((key) => momentWith(ledger.current, key) !== undefined);
     if (received.length === 0) return;
     const { receiverId } = this.#replication;
     const wallMs = clock.wallMs();

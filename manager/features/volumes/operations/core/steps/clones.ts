@@ -91,7 +91,9 @@ interface Round {
 
 function sendRound(run: RunWithParts, { holdId, name, parts, primaryId }: Round): Step | undefined {
   const keys = parts.map(({ key }) => key);
-  const order = { kind: "round", receiverId: run.nodeId, keys, ...(holdId && { holdId }) } as const;
+  const cloneIds = Object.fromEntries(parts.map(({ copyId, key }) => [key, copyId]));
+  const last = holdId !== undefined && { holdId, cloneIds };
+  const order = { kind: "round", receiverId: run.nodeId, keys, ...last } as const;
   const text = holdId === undefined ? "sending while the services run" : "sending the last changes";
   return untilConnected(run, primaryId) ?? perform(run, name, orderEffect(primaryId, order), text);
 }
