@@ -17,7 +17,7 @@ import { entryOf, map, type MapNode, withEntries, type YamlNode } from "./core/y
 import { withEnvironments } from "./environments.js";
 import { type ProjectFiles, shownPath } from "./project-files.js";
 import { withBuildContexts } from "./schema/build.js";
-import { composeFile, include } from "./schema/compose-file.js";
+import { composeFile, include, TOP_LEVEL_KEYS } from "./schema/compose-file.js";
 import { service } from "./schema/service.js";
 
 const INCLUDED_SECTIONS = new Set(["services", "networks", "volumes", "secrets", "configs"]);
@@ -115,7 +115,9 @@ export class FileLoader {
       },
     };
     const document = withoutTags(written);
-    const interpolated = keepsVariables ? document : interpolateFile(document, variables, problems);
+    const interpolated = keepsVariables
+      ? document
+      : interpolateFile(document, TOP_LEVEL_KEYS, variables, problems);
     const read = composeFile.read(interpolated, reading);
     return read.kind === "map" ? read : map([], read);
   }

@@ -28,17 +28,20 @@ export function variablesOf(env: Readonly<Record<string, string | undefined>>): 
 }
 
 /**
- * Leaves top-level extensions (`x-…`) unchanged. They serve other tools, or hold anchors, which
+ * Leaves unknown top-level extensions (`x-…`) unchanged. They serve other tools, or hold anchors, which
  * have already been expanded. Compose does interpolate them, so an error in one becomes a warning.
+ * @param knownKeys the top-level keys that Skep reads
  */
 export function interpolateFile(
   file: YamlNode,
+  knownKeys: readonly string[],
   variables: Variables,
   problems: Problems,
 ): YamlNode {
   if (file.kind !== "map") return file;
   const entries = [...file.entries].map(([key, value]) => {
-    if (!key.startsWith("x-")) return [key, interpolateTree(value, variables, problems)] as const;
+    if (!key.startsWith("x-") || knownKeys.includes(key))
+      return [key, interpolateTree(value, variables, problems)] as const;
     interpolateTree(value, variables, {
       warn: () => undefined,
       error(at, message) {

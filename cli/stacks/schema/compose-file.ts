@@ -125,7 +125,7 @@ export const include = withShortForm(
   (node) => (textOf(node) === undefined ? undefined : map([["path", node]], node)),
 );
 
-export const composeFile = struct({
+const TOP_LEVEL = {
   version: textOrNumber,
   name: text,
   include: listOf(include),
@@ -136,7 +136,10 @@ export const composeFile = struct({
   configs: mapOf(external(struct(FILE_KEYS))),
   "x-standby": standby,
   models: ignored("a stack has no models", anything),
-});
+};
+
+export const composeFile = struct(TOP_LEVEL);
+export const TOP_LEVEL_KEYS = Object.keys(TOP_LEVEL);
 
 export type ComposeFile = ValueOf<typeof composeFile>;
 export type ComposeNetwork = ValueOf<typeof network>;

@@ -30,6 +30,13 @@ test("x-standby of a volume becomes labels of all services that mount it", () =>
   });
 });
 
+test("the key at the top takes variables", () => {
+  const labelsWith = (value: string): string[] =>
+    read(`x-standby: ${value}${SERVICES}volumes: { data: , files: }`).labels;
+  expect(labelsWith("${STANDBY:-true}")).toContain("db s_data.enabled=true");
+  expect(labelsWith('{ max_age: "${AGE:-5m}" }')).toContain("db s_data.max_age=5m");
+});
+
 test("the key at the top applies to all volumes, which can change its age or opt out", () => {
   const top = `x-standby: { max_age: 5m }${SERVICES}`;
   expect(read(`${top}volumes: { data: { x-standby: { max_age: 2m } }, files: }`).labels).toEqual([
