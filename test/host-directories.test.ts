@@ -203,6 +203,24 @@ describe("tasks that share a directory run on one host", () => {
     expect(all()).toEqual(Array(5).fill(target));
   });
 
+  test("and a job that has ended does not return to its first host when the new one is removed", async () => {
+    const withJob = (version: number): string =>
+      `${file({ web: DATA }, version)}  once: { image: once, command: "${version}", ${DATA}, deploy: { mode: replicated-job } }`;
+    await deployOnN1(withJob(1));
+    await run("service relocate --to n2 myshop_once myshop_web");
+    const removal = await run("node rm --force n2");
+    const records = listRecords(project.state, "directories");
+    expect(records.map(({ facts }) => facts.directories[0]?.hostname)).toEqual(["n2", "n2"]);
+    await runAdvice(removal, "service relocate", skep, { NODE: "manager1" });
+    await deploy(withJob(2));
+    const { id } = project.state.serviceByName("myshop_once")!;
+    const { nodeId } = project.state.tasksOfService(id).find(({ revision }) => revision === 2)!;
+    expect([nodeHostname(project.state.node(nodeId!)!), ...hosts()]).toEqual([
+      "manager1",
+      "manager1",
+    ]);
+  });
+
   test("unless the replicas must spread, which the plan says", async () => {
     const spread = `${DATA}, deploy: { replicas: 2, placement: { max_replicas_per_node: 1 } }`;
     expect(await deploy(file({ web: spread }))).toContain(

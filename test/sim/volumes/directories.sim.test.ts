@@ -162,6 +162,9 @@ describe("a host that joined after the backup, and has the newer files", () => {
 test("a state that is older than the first deployment finds the directory", () =>
   play("before the deployment", async (stage) => {
     await relocate(stage, stage.other);
+    // A host reports only the services that have started on it.
+    await stage.user.forceUpdate("wiki-sweep");
+    await stage.world.advance(SETTLE_MS);
     await restore(stage);
     await stage.user.deploy(WORKLOADS.wiki.services);
     await stage.world.advance(SETTLE_MS);

@@ -9,7 +9,7 @@ import { isOneOff } from "../../../../../shared/model/one-off.js";
 import type { Revision } from "../../../../../shared/model/revision.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
-import { shouldRun } from "../../../../../shared/model/task-state.js";
+import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import {
   hostDirectories,
   type HostDirectory,
@@ -46,7 +46,10 @@ interface TaskUse {
   readonly atMs: number;
   readonly epoch: number;
   readonly mounted: readonly HostDirectory[];
-  /** A task that was stopped, or that only borrows the slot, can only add paths to what is known. */
+  /**
+   * A task that has ended, was stopped, or only borrows the slot can only add paths to what is known.
+   * The last task of a job may be older than a relocation.
+   */
   readonly overrules: boolean;
 }
 
@@ -183,7 +186,8 @@ export class DirectoryIndex implements StateIndex {
         atMs: task.createdAtMs,
         epoch: epochOf(view),
         mounted: this.dataDirectories(user, task.revision),
-        overrules: shouldRun(task.desired) && !isOneOff(service.frame),
+        overrules:
+          shouldRun(task.desired) && !isTerminal(task.status.state) && !isOneOff(service.frame),
       });
     }
     return uses;
