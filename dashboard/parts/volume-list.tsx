@@ -80,11 +80,14 @@ function policy({ Policy }: VolumeStatus): string {
     .join("; ");
 }
 
-function operation({ Running }: VolumeStatus): VNode | string {
+function operation({ Running, Standby }: VolumeStatus): VNode | string {
   if (Running === undefined) return "";
-  const { Operation, Progress, Step } = Running;
-  const done = Progress
-    ? `, ${formatBytes(Progress.Bytes)} of ${formatBytes(Progress.TotalBytes)}`
-    : "";
-  return <Status text={`${Operation}: ${Step}${done}`} tone="busy" />;
+  const { By, Operation, Progress, Step } = Running;
+  let name: string = Operation;
+  if (By === "standby") name = "conversion";
+  if (Standby?.State === "taking-over") name = "takeover";
+  // The size of a snapshot's stream is unknown until its end.
+  const total = Progress?.TotalBytes ? ` of ${formatBytes(Progress.TotalBytes)}` : "";
+  const done = Progress ? `, ${formatBytes(Progress.Bytes)}${total}` : "";
+  return <Status text={`${name}: ${Step}${done}`} tone="busy" />;
 }
