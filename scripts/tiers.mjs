@@ -31,6 +31,7 @@ export const LONG_SUBJECTS = {
     "routes",
     "upgrades",
     "boot",
+    "standbys",
     "backups",
     "aws",
     "packages",
