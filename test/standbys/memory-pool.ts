@@ -34,6 +34,8 @@ export class MemoryPool {
    * chunk. It may throw, wait, or cut the power.
    */
   onStep: (step: string, signal?: AbortSignal) => Promise<void> | void = () => undefined;
+  /** The part of `take` that stops no task. */
+  beforeFreeze: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** A difference from these snapshots cannot be applied. */
   readonly unusableParents = new Set<string>();
   readonly #files = new Map<string, LedgerFile>();
@@ -63,8 +65,14 @@ export class MemoryPool {
         await step("list", signal);
         return this.snapshots.map(({ id, key }) => ({ key, id }));
       },
-      take: async (wanted, signal) => {
-        await step("take", signal);
+      take: async (wanted, signal, onFreeze) => {
+        if (this.beforeFreeze !== undefined) await this.beforeFreeze(signal);
+        const onThaw = onFreeze?.();
+        try {
+          await step("take", signal);
+        } finally {
+          onThaw?.();
+        }
         const taken = wanted.map((copy) => this.#take(copy));
         await step("taken");
         return taken;

@@ -16,7 +16,12 @@ import { type PoolContent, snapshotDirectory, snapshotPath } from "./core/layout
 import type { Freezer, FrozenCopy } from "./freezer.js";
 import { type AttachedPool, type PoolMount, readContent } from "./pool-mount.js";
 import type { PoolSpace } from "./pool-space.js";
-import { type Snapshots, UnusableParentError, type WantedSnapshot } from "./snapshots.js";
+import {
+  type FreezeListener,
+  type Snapshots,
+  UnusableParentError,
+  type WantedSnapshot,
+} from "./snapshots.js";
 
 /** A full pool still takes a snapshot this often. What a user deletes is freed only when the snapshot before goes. */
 const FULL_PERIOD_MS = MINUTE_MS;
@@ -53,9 +58,10 @@ export class BtrfsSnapshots implements Snapshots {
   async take(
     wanted: readonly WantedSnapshot[],
     signal: AbortSignal,
+    onFreeze?: FreezeListener,
   ): Promise<readonly SnapshotName[]> {
     const take = (pool: AttachedPool): Promise<boolean> =>
-      this.#takeIfChanged(pool, wanted, signal);
+      this.#takeIfChanged(pool, wanted, signal, onFreeze);
     const isNew = await this.#options.mount.useExisting(take, signal);
     if (isNew === undefined) throw new FailedPreconditionError("this host has no pool");
     return wanted.map(({ key, newId, previousId = newId }) => ({
@@ -127,6 +133,7 @@ export class BtrfsSnapshots implements Snapshots {
     pool: AttachedPool,
     wanted: readonly WantedSnapshot[],
     signal: AbortSignal,
+    onFreeze: FreezeListener | undefined,
   ): Promise<boolean> {
     const { clock, engine, freezer } = this.#options;
     const content = await abortable(readContent(pool, "scan"), signal);
@@ -147,7 +154,7 @@ export class BtrfsSnapshots implements Snapshots {
       };
     });
     await this.#requireRoom(pool, copies, signal);
-    await freezer.snapshot(pool, copies, "ro", signal);
+    await freezer.snapshot(pool, { copies, access: "ro", onFreeze }, signal);
     for (const { copyId } of copies) this.#takenMs.set(copyId, clock.nowMs());
     return true;
   }

@@ -16,6 +16,7 @@ import { cgroupToFreeze } from "../../engine/core/freezer-group.js";
 import { copyPath } from "../../engine/core/pooled-options.js";
 import type { FreezeRecord } from "./freeze-record.js";
 import type { AttachedPool } from "./pool-mount.js";
+import type { FreezeListener } from "./snapshots.js";
 
 /** A snapshot is one commit of the pool. A disk that needs longer gets a late standby. */
 const FREEZE_LIMIT_MS = 3 * SECOND_MS;
@@ -32,6 +33,12 @@ export interface FrozenCopy {
   readonly volumes: readonly string[];
   /** The path of the new subvolume, which must not exist. */
   readonly target: string;
+}
+
+interface FreezeRequest {
+  readonly copies: readonly FrozenCopy[];
+  readonly access: "ro" | "rw";
+  readonly onFreeze?: FreezeListener | undefined;
 }
 
 interface FreezerOptions {
@@ -63,22 +70,16 @@ export class Freezer {
   }
 
   /** Creates the targets, all of one moment. */
-  snapshot(
-    pool: AttachedPool,
-    copies: readonly FrozenCopy[],
-    access: "ro" | "rw",
-    signal: AbortSignal,
-  ): Promise<void> {
+  snapshot(pool: AttachedPool, request: FreezeRequest, signal: AbortSignal): Promise<void> {
+    const { copies } = request;
     return this.#freezes.run(async () => {
       for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-        const isSound = await this.#attempt(pool, copies, access, signal).catch(
-          async (error: unknown) => {
-            await this.#purge(pool, copies).catch((cause: unknown) =>
-              this.#options.logger.debug({ error: cause }, "failed to remove unfinished snapshots"),
-            );
-            throw error;
-          },
-        );
+        const isSound = await this.#attempt(pool, request, signal).catch(async (error: unknown) => {
+          await this.#purge(pool, copies).catch((cause: unknown) =>
+            this.#options.logger.debug({ error: cause }, "failed to remove unfinished snapshots"),
+          );
+          throw error;
+        });
         if (isSound) return;
         await this.#purge(pool, copies);
       }
@@ -89,11 +90,10 @@ export class Freezer {
   /** @returns false if a writer was not frozen */
   async #attempt(
     pool: AttachedPool,
-    copies: readonly FrozenCopy[],
-    access: "ro" | "rw",
+    request: FreezeRequest,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const volumes = copies.flatMap((copy) => copy.volumes);
+    const volumes = request.copies.flatMap((copy) => copy.volumes);
     const frozen = new Map<string, string>();
     for (const id of await this.writers(volumes, signal)) {
       const cgroup = await this.#cgroupOf(pool, id);
@@ -103,7 +103,7 @@ export class Freezer {
           `failed to take a snapshot: container ${id.slice(0, 12)} has no cgroup with a freezer`,
         );
     }
-    await this.#take(pool, [...new Set(frozen.values())], copies, access);
+    await this.#take(pool, [...new Set(frozen.values())], request);
     const writers = await this.writers(volumes, signal);
     return writers.every((id) => frozen.has(id));
   }
@@ -111,8 +111,7 @@ export class Freezer {
   async #take(
     pool: AttachedPool,
     cgroups: readonly string[],
-    copies: readonly FrozenCopy[],
-    access: "ro" | "rw",
+    { access, copies, onFreeze }: FreezeRequest,
   ): Promise<void> {
     const { clock, logger, record } = this.#options;
     // Without a writer, nothing waits for a slow disk.
@@ -129,6 +128,7 @@ export class Freezer {
       }
     };
     record.begin(cgroups);
+    const onThaw = cgroups.length > 0 ? onFreeze?.() : undefined;
     const timer = clock.after(limitMs + HELPER_MARGIN_MS, thaw);
     try {
       await pool.run({ purpose: "take a snapshot", words });
@@ -141,6 +141,7 @@ export class Freezer {
       throw error;
     } finally {
       timer.cancel();
+      onThaw?.();
     }
   }
 

@@ -108,7 +108,7 @@ export class PooledCopies {
           );
         // What is written before the freeze does not prolong it.
         await pool.run({ purpose: "sync the pool", words: ["sync"] });
-        await freezer.snapshot(pool, frozen, "rw", signal);
+        await freezer.snapshot(pool, { copies: frozen, access: "rw" }, signal);
       });
     }, signal);
   }

@@ -13,6 +13,9 @@ export interface WantedSnapshot {
   readonly previousId?: string;
 }
 
+/** Is called before each freeze of tasks. @returns what is called after that freeze, also if it has failed */
+export type FreezeListener = () => () => void;
+
 /** `send` or `receive` has failed for the parent of a difference, so only a transfer of all content can succeed. */
 export class UnusableParentError extends FailedPreconditionError {}
 
@@ -21,7 +24,11 @@ export interface Snapshots {
   /** The whole and durable snapshots, the oldest first. */
   list(signal: AbortSignal): Promise<readonly SnapshotName[]>;
   /** Takes one moment of the copies. It freezes their tasks only if a copy has changed. @returns a snapshot for each, in their order */
-  take(wanted: readonly WantedSnapshot[], signal: AbortSignal): Promise<readonly SnapshotName[]>;
+  take(
+    wanted: readonly WantedSnapshot[],
+    signal: AbortSignal,
+    onFreeze?: FreezeListener,
+  ): Promise<readonly SnapshotName[]>;
   /** Writes the difference from the parent, or all content without one, and ends the stream. */
   send(
     snapshot: SnapshotName,

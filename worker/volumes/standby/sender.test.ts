@@ -35,6 +35,13 @@ test.each([
   expect(starts.slice(0, 2)).toEqual(expected);
 });
 
+test("a slow sync before the freeze causes no rest", async () => {
+  const { a, clock, starts } = await withFreezes(100, "succeeds");
+  a.pool.beforeFreeze = (signal) => clock.sleep(3_000, signal);
+  await clock.advance(MINUTE_MS);
+  expect(starts.slice(0, 2)).toEqual([5_000, 8_400]);
+});
+
 test("the last round of a shutdown does not wait for that rest", async () => {
   const { a, b, clock } = await withFreezes(2_500, "succeeds");
   await clock.advance(5_000);

@@ -199,16 +199,12 @@ export class Sender {
     signal: AbortSignal,
     commit: (volumes: readonly MomentVolume[]) => Promise<{ readonly ageMs: number }>,
   ): Promise<ReceivedMoment> {
-    const { catalog, clock } = this.#options;
+    const { catalog } = this.#options;
     // After a power cut, only the receiver's answer says which snapshots must stay for it.
     this.#noteShared(joined.flatMap((volume) => catalog.newestOf(volume) ?? []));
     using pins = catalog.pin();
     try {
-      const beganMs = clock.nowMs();
-      const taken = await catalog.take(joined, pins, signal).finally(() => {
-        const nowMs = clock.nowMs();
-        this.#restedMs = nowMs + Math.min(REST_FACTOR * (nowMs - beganMs), LONGEST_REST_MS);
-      });
+      const taken = await catalog.take(joined, pins, signal, () => this.#onFreeze());
       const limiter = new Limiter(TRANSFERS_PER_ROUND);
       const sends = taken.map(
         ({ copy, id }) =>
@@ -226,6 +222,16 @@ export class Sender {
     } finally {
       catalog.prune(pins.splice(0).map(({ key }) => key));
     }
+  }
+
+  /** Only the freeze counts. The sync before it stops no task, and a rest for it would make the standby older. */
+  #onFreeze(): () => void {
+    const { clock } = this.#options;
+    const beganMs = clock.nowMs();
+    return () => {
+      const nowMs = clock.nowMs();
+      this.#restedMs = nowMs + Math.min(REST_FACTOR * (nowMs - beganMs), LONGEST_REST_MS);
+    };
   }
 
   /**

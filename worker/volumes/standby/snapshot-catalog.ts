@@ -19,7 +19,7 @@ import type { AcceptedVolume } from "../../../shared/model/standby/round-message
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
-import type { Snapshots, WantedSnapshot } from "../pool/snapshots.js";
+import type { FreezeListener, Snapshots, WantedSnapshot } from "../pool/snapshots.js";
 import { neededSnapshots } from "./core/ledger.js";
 import type { LedgerStore } from "./ledger-store.js";
 
@@ -102,11 +102,12 @@ export class SnapshotCatalog {
     copies: readonly Copy[],
     pins: Pins,
     signal: AbortSignal,
+    onFreeze?: FreezeListener,
   ): Promise<{ readonly copy: Copy; readonly id: string }[]> {
     const wanted = copies.map(({ copyId, key }) => this.#wanted(key, copyId));
     for (const { key, newId: id, previousId } of wanted)
       pins.push({ key, id }, { key, id: previousId ?? id });
-    const taken = await this.#watched(this.#options.snapshots.take(wanted, signal));
+    const taken = await this.#watched(this.#options.snapshots.take(wanted, signal, onFreeze));
     return copies.map((copy, index) => {
       const snapshot = taken[index];
       assert(snapshot?.key === copy.key, "the pool takes a snapshot of each copy, in their order");
