@@ -30,8 +30,8 @@ const lateFromNow = ({ swarm }: StandbySwarm) => ({ LateSince: formatTime(swarm.
 test("a late standby is one problem for its set, once it has stayed too old", async () => {
   await using world = await watched();
   await world.reportRounds({ ...lateFromNow(world), Error: "timed out" });
-  expect(await openAfter(world, 1.5)).toEqual([]);
-  expect(await openAfter(world, 1)).toMatchObject([
+  expect(await openAfter(world, 1.25)).toEqual([]);
+  expect(await openAfter(world, 0.5)).toMatchObject([
     {
       Kind: "standby.late",
       Stacks: ["shop"],

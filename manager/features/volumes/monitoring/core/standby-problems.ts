@@ -6,6 +6,7 @@ import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import { someOf } from "../../../../../shared/model/verdict.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
+import { DAMPING_MS } from "../../../../monitoring/problems/core/damping.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
 import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
@@ -159,7 +160,7 @@ function late(
       ? "has no complete copy yet"
       : `is ${describeAge(lateSinceMs, nowMs)}, and would not be started by itself`;
   const isFirstTransfer = lateSinceMs === undefined && error === undefined;
-  const waitMs = hosts.some((host) => isInMaintenance(view, host)) ? MAINTENANCE_MS : MINUTE_MS;
+  const waitMs = hosts.some((host) => isInMaintenance(view, host)) ? MAINTENANCE_MS : DAMPING_MS;
   return {
     kind: "standby.late",
     severity: "warning",
