@@ -12,6 +12,7 @@ import { createRoot } from "../../test/certificates.js";
 import { createWithPolicy } from "./data.js";
 import { FILLER, findAndDeleteFiller } from "./hosts.js";
 import { IDLE, NEVER, type Site } from "./site.js";
+import { createWithVolume } from "./standbys.js";
 import type { Trouble } from "./trial.js";
 
 export const AGEING_HOST = "host4";
@@ -22,11 +23,14 @@ const LAG_MS = {
   start: 5 * DAY_MS,
   growth: 4 * DAY_MS,
   overdue: 2 * DAY_MS,
+  root: 5 * MINUTE_MS,
 };
 /** The host predicts from growth in more than half of the 36 intervals of the last six hours. */
 const GROWTH = { intervals: 19, intervalMs: 10 * MINUTE_MS, mib: 20 };
 /** The host measures its disks every 5 s. */
 const STEP_MS = 6 * SECOND_MS;
+/** A volume may lack its standby for this long, such as while a host reboots. */
+const MISSING_MS = 6 * MINUTE_MS;
 
 export async function formAgeingCluster(site: Site): Promise<void> {
   const { lab } = site;
@@ -77,6 +81,43 @@ export const GROWING_DISK: Trouble = {
   },
 };
 
+/**
+ * The disk has no room for a second copy. Skep tries again after five minutes. That attempt needs the true
+ * time, because it asks the engine for the events since its start.
+ */
+export const FAILED_CONVERSION: Trouble = {
+  kind: "standby.conversion",
+  subject: "scans",
+  alsoOpens: { kind: "certificate.root", subject: "root" },
+  async run(site, trial) {
+    setLag(site, LAG_MS.root);
+    await createWithVolume(site, "scans", IDLE, []);
+    await site.run("skep exec scans dd if=/dev/zero of=/data/scan bs=1M count=700");
+    const sinceMs = Date.now();
+    await site.run("skep service update --detach --standby scans");
+    await trial.notice(sinceMs);
+    await site.run(trial.advised("skep volume inspect"));
+    await site.run("skep exec scans rm /data/scan");
+    setLag(site, 0);
+    await trial.waitUntilClosed(site);
+    await site.run("skep service rm scans");
+  },
+};
+
+/** The wait is on the monotonic clock, so it takes its real time. */
+export const MISSING_STANDBY: Trouble = {
+  kind: "standby.missing",
+  subject: "letters",
+  async run(site, trial) {
+    const dueMs = Date.now() + MISSING_MS;
+    await createWithVolume(site, "letters", IDLE, ["--standby"]);
+    await systemClock.sleep(dueMs - Date.now(), NEVER);
+    await trial.notice(dueMs);
+    // The remedy is another host. Here the standby is given up instead.
+    await site.run("skep service update --detach --standby=false letters");
+  },
+};
+
 export const STUCK_BACKUP: Trouble = {
   kind: "backup.overdue",
   subject: "archive",
@@ -99,7 +140,7 @@ export const EXPIRING_ROOT: Trouble = {
   kind: "certificate.root",
   subject: "root",
   async run(site, trial) {
-    setLag(site, 0);
+    setLag(site, LAG_MS.root);
     await trial.notice(Date.now());
     await site.run(trial.advised("skep swarm ca"));
   },

@@ -14,7 +14,7 @@ export function trialFigures(trials: readonly Trial[], inbox: Inbox): Figure[] {
   );
   const unexpected = inbox.notifications
     .filter(({ event }) => event === "problem.opened")
-    .filter(({ problem }) => !trials.some((trial) => trial.concerns(problem)));
+    .filter(({ problem }) => !trials.some((trial) => trial.expects(problem)));
   return [
     {
       ...NOTICED,

@@ -1,7 +1,13 @@
 /** The order of the troubles. Those of one round are independent, and run at the same time. */
 import { loadDeveloperFiles } from "../../deploy/developer-files.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
+import {
+  EXPIRING_ROOT,
+  FAILED_CONVERSION,
+  GROWING_DISK,
+  MISSING_STANDBY,
+  STUCK_BACKUP,
+} from "./ageing.js";
 import {
   EXPIRING_CLIENT,
   EXPIRING_ROUTE,
@@ -23,6 +29,7 @@ import {
   UNDONE_RELEASE,
   UNFINISHED_RELEASE,
 } from "./services.js";
+import { FILLING_POOL, LATE_STANDBY, UNSENT_WRITES, WAITING_STANDBY } from "./standbys.js";
 import { nameOf, type Trouble } from "./trial.js";
 
 type Rounds = readonly (readonly Trouble[])[];
@@ -53,9 +60,20 @@ const MAIN: Rounds = [
   [EXPOSED_NETWORK],
   [BLOCKING_FIREWALL, DUE_REBOOT],
   [UNFINISHED_RELEASE],
+  [FILLING_POOL],
+  [LATE_STANDBY],
+  [UNSENT_WRITES],
+  [WAITING_STANDBY],
   [POWER_CUT],
 ];
-const AGEING: Rounds = [[KERNEL_WITHOUT_ESP], [GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];
+const AGEING: Rounds = [
+  [KERNEL_WITHOUT_ESP],
+  [GROWING_DISK],
+  [STUCK_BACKUP],
+  [EXPIRING_ROOT],
+  [FAILED_CONVERSION],
+  [MISSING_STANDBY],
+];
 
 export const NEED_REPOSITORY = [FAILING_ARCHIVE, FAILING_BACKUP, UNVERIFIED_BACKUP, STUCK_BACKUP];
 

@@ -13,6 +13,10 @@ export interface Trouble {
   readonly variant?: string;
   /** The name of the problem's subject. */
   readonly subject: string;
+  /** Recognizes a subject whose name the cluster derives from `subject`. */
+  isSubject?(name: string): boolean;
+  /** Another problem that the steps open, unless an earlier trouble has ended its cause. */
+  readonly alsoOpens?: { readonly kind: string; readonly subject: string };
   /** Causes the condition, calls `trial.notice`, and applies the remedy. */
   run(site: Site, trial: Trial): Promise<void>;
   /** Ends the condition after a failure, if it would disturb later troubles. */
@@ -95,7 +99,14 @@ export class Trial {
   }
 
   concerns({ Kind, Subject }: Problem): boolean {
-    return Kind === this.trouble.kind && Subject.Name === this.trouble.subject;
+    const { trouble } = this;
+    const isSubject = trouble.isSubject?.(Subject.Name) ?? Subject.Name === trouble.subject;
+    return Kind === trouble.kind && isSubject;
+  }
+
+  expects(problem: Problem): boolean {
+    const { kind, subject } = this.trouble.alsoOpens ?? {};
+    return this.concerns(problem) || (problem.Kind === kind && problem.Subject.Name === subject);
   }
 
   get #first(): Notification {
