@@ -24,6 +24,7 @@ import { benchRelease } from "./release.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
 import { benchRoutes, benchRoutesThroughput } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
+import { benchStandby } from "./standby/standby.js";
 import { benchStart } from "./start.js";
 import { benchSteady } from "./steady.js";
 import { benchSurvive } from "./survive.js";
@@ -41,12 +42,17 @@ interface Flags {
   readonly turns?: string;
   readonly nodes?: string;
   readonly mib?: string;
+  readonly cuts?: string;
   readonly kinds?: string;
 }
 
 const WITH_ENCRYPTION = ["converge", "raft"];
 /** What `--mib` may be. */
-const SIZES: Readonly<Record<string, RegExp>> = { move: /^[1-9]\d*$/, redeploy: /^\d+$/ };
+const SIZES: Readonly<Record<string, RegExp>> = {
+  move: /^[1-9]\d*$/,
+  redeploy: /^\d+$/,
+  standby: /^\d+$/,
+};
 const BENCHES: Readonly<Record<string, Bench>> = {
   schedule: benchSchedule,
   converge: benchConverge,
@@ -67,6 +73,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   release: benchRelease,
   routes: benchRoutes,
   "routes-throughput": benchRoutesThroughput,
+  standby: (progress, _storage, { cuts = "20", mib = "5120" }) =>
+    benchStandby(progress, { cuts: Number(cuts), sizeMib: Number(mib) }),
   start: benchStart,
   steady: benchSteady,
   survive: benchSurvive,
@@ -82,6 +90,7 @@ const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT 
        npm run bench -- million[-stacks] --nodes N,…   (multiples of 10)
        npm run bench -- move --mib N          (the size of the volume)
        npm run bench -- redeploy --mib N      (the data of the large image; 0 leaves it out)
+       npm run bench -- standby --cuts N --mib N   (power cuts, and the data to switch; 0 leaves that part out)
        npm run bench -- trouble --kinds K,…   (such as node.disk,backup)
 NAME: ${Object.keys(BENCHES).join(", ")}`;
 
@@ -97,7 +106,7 @@ async function run(): Promise<void> {
   const { name, flags } = readArguments();
   const bench = BENCHES[name];
   if (bench === undefined) throw new InvalidArgumentError(`there is no benchmark "${name}"`);
-  const { against: commit, encrypted, kinds, mib, nodes, turns = "2" } = flags;
+  const { against: commit, cuts, encrypted, kinds, mib, nodes, turns = "2" } = flags;
   if (encrypted === true && !WITH_ENCRYPTION.includes(name))
     throw new InvalidArgumentError(`${name} does not take --encrypted`);
   if (
@@ -107,6 +116,8 @@ async function run(): Promise<void> {
     throw new InvalidArgumentError(`${name} does not take --nodes ${nodes}`);
   if (mib !== undefined && SIZES[name]?.test(mib) !== true)
     throw new InvalidArgumentError(`${name} does not take --mib ${mib}`);
+  if (cuts !== undefined && (name !== "standby" || !/^\d+$/.test(cuts)))
+    throw new InvalidArgumentError(`${name} does not take --cuts ${cuts}`);
   if (kinds !== undefined && name !== "trouble")
     throw new InvalidArgumentError(`${name} does not take --kinds`);
   if (!/^[1-9]\d*$/.test(turns)) throw new InvalidArgumentError(`${turns} is no number of turns`);
@@ -117,6 +128,7 @@ async function run(): Promise<void> {
     ...(encrypted ? ["--encrypted"] : []),
     ...(nodes ? ["--nodes", nodes] : []),
     ...(mib ? ["--mib", mib] : []),
+    ...(cuts ? ["--cuts", cuts] : []),
     ...(kinds ? ["--kinds", kinds] : []),
   ];
   const report =
@@ -136,6 +148,7 @@ function readArguments(): { readonly name: string; readonly flags: Flags } {
     turns: text,
     nodes: text,
     mib: text,
+    cuts: text,
     kinds: text,
   };
   try {

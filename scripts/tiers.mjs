@@ -79,6 +79,7 @@ export const BENCHMARKS = [
   "redeploy",
   "release",
   "routes",
+  "standby",
   "start",
   "steady",
   "survive",

@@ -18,18 +18,32 @@ export type Usage = Readonly<Record<Part, number>>;
 export function processorSeconds(lab: Laboratory, hosts: readonly string[]): Usage {
   const seconds = { engine: 0, programs: 0, skepd: 0 };
   for (const { part, pid } of hosts.flatMap((host) => processesOn(lab, host))) {
-    const stat = readProc(pid, "stat");
-    // proc(5), fields 14 to 17.
-    const fields = stat
-      .slice(stat.lastIndexOf(")") + 2)
-      .split(" ")
-      .slice(11, 15)
-      .map(Number);
-    const [user = 0, system = 0, endedUser = 0, endedSystem = 0] = fields;
-    seconds[part] += (user + system) / TICKS_PER_S;
-    seconds[part === "skepd" ? "programs" : part] += (endedUser + endedSystem) / TICKS_PER_S;
+    const { own, ofEndedChildren } = secondsOf(pid);
+    seconds[part] += own;
+    seconds[part === "skepd" ? "programs" : part] += ofEndedChildren;
   }
   return seconds;
+}
+
+/** As `processorSeconds`, for all processes of one host together, also those in containers. */
+export function wholeHostSeconds(lab: Laboratory, host: string): number {
+  const all = new LabCgroups(labName(lab.dir)).pids([host]).map(secondsOf);
+  return all.reduce((sum, { own, ofEndedChildren }) => sum + own + ofEndedChildren, 0);
+}
+
+function secondsOf(pid: number): { readonly own: number; readonly ofEndedChildren: number } {
+  const stat = readProc(pid, "stat");
+  // proc(5), fields 14 to 17.
+  const fields = stat
+    .slice(stat.lastIndexOf(")") + 2)
+    .split(" ")
+    .slice(11, 15)
+    .map(Number);
+  const [user = 0, system = 0, endedUser = 0, endedSystem = 0] = fields;
+  return {
+    own: (user + system) / TICKS_PER_S,
+    ofEndedChildren: (endedUser + endedSystem) / TICKS_PER_S,
+  };
 }
 
 /** Resident memory of `skepd`; of the others only what they do not share with any process. */

@@ -3,11 +3,13 @@ x-standby: ${STANDBY:-true}
 
 x-application: &application
   image: skep/node-sql:1
+  pull_policy: never
   configs: [{ source: server, target: /server.mjs }]
 
 services:
   db:
     image: skep/mariadb:1
+    pull_policy: never
     environment:
       MARIADB_ROOT_PASSWORD: example-root
       MARIADB_DATABASE: app
