@@ -43,6 +43,14 @@ describe("the first standby", () => {
   });
 });
 
+test("a moment of the current copy, as a former primary has, counts for more than older snapshots", async () => {
+  const site = await RecordsWorld.startWithStandby();
+  await site.report("n3", "a", { HasSnapshots: true, Received: { CopyID: "former" } });
+  await site.receive("n4", "a");
+  await site.setState("n2", "down");
+  expect(site.standby()).toBe("n4");
+});
+
 test("nothing is written while all is well, also by a new leader", async () => {
   const site = await RecordsWorld.startWithStandby();
   const { sequence } = site.world.view;

@@ -42,6 +42,7 @@ export function candidates(view: StoreView, set: readonly Volume[]): Node[] {
     (node) => !hasNetworkFault(node),
     ({ id }) => set.some(({ standby }) => standby?.nextNodeId === id),
     (node) => !isNeededForQuorum(view, node),
+    (node) => set.every((volume) => hasMomentOfCurrentCopy(node, volume)),
     (node) => set.every((volume) => hasSnapshots(node, volume)),
     (node) => set.some((volume) => hasSnapshots(node, volume)),
     (node) => zoneOf(node) !== undefined && !zones.includes(zoneOf(node)),
@@ -61,6 +62,12 @@ export function isNeededForQuorum(view: StoreView, node: Node): boolean {
 
 export function hasSnapshots(node: Node, { key }: Volume): boolean {
   return replicationReport(node, key)?.HasSnapshots === true;
+}
+
+/** After a switch, the former primary has one, and lacks nothing. Other nodes may have snapshots of any age. */
+function hasMomentOfCurrentCopy(node: Node, volume: Volume): boolean {
+  const copyId = replicationReport(node, volume.key)?.Received?.CopyID;
+  return copyId !== undefined && copyId === currentCopy(volume)?.id;
 }
 
 /** A pool that is low gets no further set, but keeps those that it has. */
