@@ -141,7 +141,7 @@ describe("volume ls", () => {
     await world.reportRounds({ LateSince, Error: "timed out" });
     expect(await list()).toMatchObject({
       stdout: expect.stringContaining("n2: late, 5m old"),
-      stderr: expect.stringContaining("does not reach its standby on n2: timed out."),
+      stderr: expect.stringContaining("cannot update its standby on n2: timed out."),
     });
   });
 

@@ -100,6 +100,7 @@ describe("a former primary", () => {
     expect(world.running).toEqual([]);
     const [problem] = findStandbyProblems({ nowMs: world.clock.wallMs(), view: world.view });
     expect(problem?.remedy).toContain("`skep volume revert --standby a`");
+    expect((await world.skep("volume ls")).stderr).toContain("starts its former standby on n1");
     expect(await world.skep("volume revert --standby --yes a")).toMatchObject({ status: 0 });
     expect(world.running).toEqual(["db on n1"]);
     expect(world.ports.find("n1", "a")?.text).toBe("last");

@@ -33,5 +33,5 @@ export function standbyTrouble(standby: StandbyStatus): string | undefined {
   if (Reason === undefined) return undefined;
   if (State === "none") return `has no standby: ${Reason}`;
   if (State === "preparing") return `has no standby yet: ${Reason}`;
-  return `does not reach its standby on ${Hostname}: ${Reason}`;
+  return `cannot update its standby on ${Hostname}: ${Reason}`;
 }

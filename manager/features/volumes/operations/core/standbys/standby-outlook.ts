@@ -2,6 +2,7 @@
 import { nodeHostname } from "../../../../../../shared/model/node.js";
 import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
+import { standbyCommand } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
@@ -11,6 +12,7 @@ import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
 import { homeOf, slotsOf } from "../copies.js";
 import { imageRefusal, serviceRefusal } from "../nodes/service-fit.js";
+import { startableStandby } from "../steps/standby-moment.js";
 import {
   candidates,
   chooseStandby,
@@ -41,7 +43,8 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
   const copy = currentCopy(volume);
   if (copy === undefined) return "no node has a current copy of it";
   const home = homeOf(view, volume);
-  if (home === undefined) return `its copy on node ${copy.hostname} is out of reach`;
+  if (home === undefined)
+    return `its copy on node ${copy.hostname} is out of reach${describeFormer(view, volume)}`;
   if (mayBeOutdated(view, volume)) return "the restored state still awaits a node";
   const running = blockingOperationOf(view, key);
   if (isConversion(running))
@@ -56,6 +59,12 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
   if (running !== undefined && running.operation !== "backup" && running.operation !== "verify")
     return `a ${operationNoun(running.operation)} of it is running`;
   return describeChoice(view, set);
+}
+
+function describeFormer(view: StoreView, volume: Volume): string {
+  const former = startableStandby(view, volume);
+  if (former === undefined) return "";
+  return `, and ${standbyCommand(view, volume)} starts its former standby on ${nodeHostname(former.node)}`;
 }
 
 /** A takeover refuses these on any node. A volume without services has nothing to start. */
