@@ -34,6 +34,9 @@ export interface StoredObject {
   readonly Services?: readonly unknown[];
   /** Of a route. */
   readonly Certificate?: object;
+  /** These two are of a volume. */
+  readonly Standby?: object;
+  readonly Recovery?: { readonly AfterSeconds?: number };
   /** Of a login to a registry. */
   readonly Server?: string;
   /** These four are of an entry of the audit log. */
@@ -224,8 +227,10 @@ function lastingPart(kind: string, object: StoredObject, host: Circumstances): o
       return object;
     case "backups": // one may be due by now
       return without(object, "History", "NextAt", "Overdue", "Problems", "Running");
+    case "volumes":
+      return withoutRounds(rest);
     case "volumeCopies": // these fields follow the tasks, and the reports of nodes
-      return without(object, "Bound", "RestoredAt", "Slot", "Stopping", "Tasks");
+      return without(withoutRounds(object), "Bound", "RestoredAt", "Slot", "Stopping", "Tasks");
     case "volumeOperations": // one that was running may have ended
       return without(object, "NodeID", "Progress", "Step", "Volumes");
     case "history":
@@ -233,6 +238,15 @@ function lastingPart(kind: string, object: StoredObject, host: Circumstances): o
     default:
       return rest;
   }
+}
+
+/** A host without an engine reports no moment, so its standby is not current and could not take over. */
+function withoutRounds(volume: StoredObject): object {
+  const { Recovery, Standby } = volume;
+  return {
+    ...(Recovery?.AfterSeconds === 0 ? without(volume, "Recovery") : volume),
+    Standby: Standby && without(Standby, "AgeSeconds", "Hostname", "State"),
+  };
 }
 
 /** The processes of a sample are gone, and only some services replace them. */

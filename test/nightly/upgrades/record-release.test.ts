@@ -57,7 +57,6 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["images", recordImages],
     ["canaries", recordCanaries],
     ["schedules", recordSchedules],
-    ["standbys", recordStandbys],
     ["unfinished", recordUnfinished],
   ])("%s", (_part, record) => recordAndOpen(record));
 
@@ -72,6 +71,13 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     describeWithLab("in a laboratory", () => {
       const cluster = useOwnLab({ hosts: 3, managers: 1 });
       test("of three hosts", () => recordAndOpen((folder) => recordShop(folder, cluster)));
+    });
+  });
+
+  describe("standbys", () => {
+    describeWithLab("in a laboratory", () => {
+      const cluster = useOwnLab({ hosts: 2, managers: 1 });
+      test("of two hosts", () => recordAndOpen((folder) => recordStandbys(folder, cluster)));
     });
   });
 });
