@@ -59,6 +59,13 @@ describe("the loss of a primary", () => {
     expect([site.standby("a"), site.standby("b")]).toEqual(["n3", "n3"]);
   });
 
+  test("is called a takeover when it delays a user's request", async () => {
+    const site = await written();
+    await site.lose("n1");
+    await site.world.pass(2);
+    await expect(site.world.begin("backup")).rejects.toThrow("a takeover of a is running");
+  });
+
   test("keeps what the primary wrote last when it returns", async () => {
     const site = await written();
     await site.lose("n1");

@@ -10,7 +10,6 @@ import {
   NO_REPOSITORY,
 } from "../../../../../shared/model/backup.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
-import { operationNoun } from "../../../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
 import type {
   DistributedBackup,
@@ -32,6 +31,7 @@ import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.j
 import {
   hasMoment,
   isFromStandby,
+  nounOf,
 } from "../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/manager-formats.js";
@@ -85,7 +85,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
       return { volumes: running.volumes, warnings, joins: running };
     }
     fail(
-      `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
+      `a ${nounOf(running)} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
     );
   }
   return previewKind(view, { ...request, by: "user", named: [...request.volumes], volumes });

@@ -4,7 +4,7 @@
  */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
-import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { serviceName } from "../../../../../../shared/model/service.js";
 import { STANDBY_FORMAT } from "../../../../../../shared/model/standby/replication.js";
 import { standbyPolicyOf } from "../../../../../../shared/model/standby/standby-policy.js";
@@ -110,7 +110,7 @@ function untilBackedUp(input: StageInput, { key }: Volume): DeploymentStep | und
   return firstStep(groupOf(input.view, key), (member) => {
     const running = blockingOperationOf(input.view, member.key);
     if (running?.operation !== "backup" && running?.operation !== "verify") return undefined;
-    const what = `the ${operationNoun(running.operation)} of ${member.key}`;
+    const what = `the ${nounOf(running)} of ${member.key}`;
     return waitForOperation(input, what, running);
   });
 }

@@ -5,7 +5,7 @@
 import type { VolumeMove } from "../../../../../../shared/docker-api/stack-plan.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../../../shared/model/node.js";
-import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { Move } from "../../../../../../shared/records/volume-operation.js";
 import { type ChangeStep, fail, firstStep } from "../../../../../leader/operations/core/step.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
@@ -95,7 +95,7 @@ export function untilFree(input: StageInput, keys: readonly string[]): Deploymen
   return firstStep(keys, (key) => {
     const running = blockingOperationOf(input.view, key);
     if (running === undefined) return undefined;
-    const what = `the ${operationNoun(running.operation)} of ${key}`;
+    const what = `the ${nounOf(running)} of ${key}`;
     return (
       waitAtMost(input, `until ${what} has ended`, input.state.timeoutMs) ??
       fail(`${what} is still running: wait for it, or end it with \`skep volume cancel ${key}\``)

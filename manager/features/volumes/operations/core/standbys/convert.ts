@@ -2,7 +2,7 @@
 import { backOffMs } from "../../../../../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
-import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
@@ -71,7 +71,7 @@ export function conversionRefusal(
   if (obstacle !== undefined) return obstacle;
   for (const { key } of group) {
     const running = blockingOperationOf(view, key);
-    if (running) return `a ${operationNoun(running.operation)} of ${key} is running`;
+    if (running) return `a ${nounOf(running)} of ${key} is running`;
   }
   return isChanging(view, group) ? "its services are starting or being deployed" : undefined;
 }

@@ -1,11 +1,13 @@
 /** Explains why a volume has no standby. */
 import { nodeHostname } from "../../../../../../shared/model/node.js";
-import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
-import { isConversion } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
+import {
+  isConversion,
+  nounOf,
+} from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
@@ -54,7 +56,7 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
     return `it is not in the pool yet: ${reason}`;
   }
   if (running !== undefined && running.operation !== "backup" && running.operation !== "verify")
-    return `a ${operationNoun(running.operation)} of it is running`;
+    return `a ${nounOf(running)} of it is running`;
   return describeChoice(view, set);
 }
 

@@ -7,7 +7,7 @@ import {
 } from "../../../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
-import { operationNoun } from "../../../../../../shared/model/operation-noun.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import { taskName } from "../../../../../orchestration/explain/core/task-name.js";
 import {
@@ -67,6 +67,6 @@ export function checkIdle(view: StoreView, key: string): void {
   const running = blockingOperationOf(view, key);
   if (running === undefined) return;
   throw new FailedPreconditionError(
-    `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,
+    `a ${nounOf(running)} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,
   );
 }
