@@ -94,7 +94,7 @@ export class RoundsHost {
   readonly holds: VolumeHolds;
   /** The leases that the fence does not have in force. */
   readonly unfenced = new Set<string>();
-  onFenceClosed: () => void = () => undefined;
+  onFenceClosed: () => void | Promise<void> = () => undefined;
   /** Aborts the work on a volume that must be idle, as a container does that starts. */
   readonly writer = new AbortController();
   /** Calls to this host get no answer. */

@@ -362,3 +362,15 @@ test("a host that shuts down sends what was written until its fence closed, in b
   await clock.advance(5_000);
   expect(hasEnded).toBe(true);
 });
+
+test("a host that shuts down completes its last round although its fence does not close", async () => {
+  const { a, b, clock } = await twoHosts();
+  a.onFenceClosed = () => new Promise(() => undefined);
+  const shutdown = a.rounds.beforeShutdown();
+  await clock.advance(1_900);
+  a.write("db", "2");
+  let receivedAtEnd: string | undefined;
+  void shutdown.then(() => (receivedAtEnd = b.received["db"]));
+  await clock.advance(200);
+  expect(receivedAtEnd).toBe("12");
+});

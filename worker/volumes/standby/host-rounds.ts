@@ -38,6 +38,8 @@ const CHECK_PERIOD_MS = 2 * SECOND_MS;
 const FLUSH_PERIOD_MS = 10 * SECOND_MS;
 /** Visitors wait meanwhile, and a round that is under way must end first. */
 const SHUTDOWN_LIMIT_MS = 5 * SECOND_MS;
+/** The replacement of a silent renewer could leave the last round no time. */
+const CLOSE_LIMIT_MS = 2 * SECOND_MS;
 /** The engine may start later than this daemon. */
 const LIST_RETRY = { firstMs: SECOND_MS, limitMs: 5 * MINUTE_MS };
 
@@ -173,7 +175,9 @@ export class HostRounds {
     if (!this.#replications.some(({ primaryId }) => primaryId === nodeId)) return;
     const context = { clock, signal: this.#stopping.signal };
     await within(context, SHUTDOWN_LIMIT_MS, "the last round", async ({ signal }) => {
-      await abortable(fence.close(), signal).catch((error: unknown) =>
+      await within({ clock, signal }, CLOSE_LIMIT_MS, "closing the fence", (limited) =>
+        abortable(fence.close(), limited.signal),
+      ).catch((error: unknown) =>
         logger.warn({ error }, "cannot cut off the tasks before their last round"),
       );
       for (const error of await this.#senders.roundToStandbys(signal))
