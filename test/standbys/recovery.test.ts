@@ -64,7 +64,8 @@ describe("the loss of a primary", () => {
     const site = await written();
     await site.lose("n1");
     await site.world.pass(2);
-    await expect(site.world.begin("backup")).rejects.toThrow("a takeover of a is running");
+    const move = site.world.begin("move", { nodeId: N3 });
+    await expect(move).rejects.toThrow("a takeover of a is running");
   });
 
   test("keeps what the primary wrote last when it returns", async () => {
