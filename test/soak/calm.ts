@@ -5,11 +5,12 @@ import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { runWhenFree } from "./actions/attempt.js";
 import { withOutage } from "./actions/planned-outage.js";
-import { commandsIn, onlyReads } from "./remedies.js";
+import { commandsIn, stopsNothing } from "./remedies.js";
+import { readKeptCopies } from "./site/kept-copies.js";
 import { nameOf } from "./site/observer.js";
 import { lineOf } from "./site/operator.js";
 import { holdsWithin, type Site } from "./site/site.js";
-import { FILES } from "./site/stacks.js";
+import { STACKS } from "./site/stacks.js";
 
 export const CALM_MS = 3 * MINUTE_MS;
 const ROUND_MS = 10 * SECOND_MS;
@@ -21,6 +22,7 @@ export async function runCalm(site: Site): Promise<void> {
   evidence.note("soak", "the calm begins");
   evidence.calmBeganMs = Date.now();
   const untilMs = evidence.calmBeganMs + CALM_MS;
+  await readKeptCopies(site);
   const treated = new Set<string>();
   while (Date.now() < untilMs) {
     const problem = (await readProblems(site)).find(
@@ -55,8 +57,11 @@ async function readProblems({ evidence, operator }: Site): Promise<readonly Prob
 async function treat(site: Site, problem: Problem): Promise<void> {
   const { evidence } = site;
   evidence.note("operator", `the remedy of ${nameOf(problem)} is: ${problem.Remedy}`);
+  const stopping = STACKS.filter(
+    ({ name, stopsFirst }) => stopsFirst && problem.Stacks.includes(name),
+  );
   for (const words of commandsIn(problem.Remedy)) {
-    const refuses = problem.Stacks.includes(FILES.name) && !onlyReads(words) ? [FILES.traffic] : [];
+    const refuses = stopsNothing(words) ? [] : stopping.map(({ traffic }) => traffic);
     const { code, stderr } = await withOutage(site, { refuses }, () =>
       runWhenFree(site, { words }),
     );

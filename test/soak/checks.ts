@@ -10,16 +10,21 @@ import { newestBackup } from "./checks/newest-backup.js";
 import { oneRelease } from "./checks/one-release.js";
 import { oneWriter } from "./checks/one-writer.js";
 import { shortFaults } from "./checks/short-faults.js";
+import { standby } from "./checks/standby.js";
 import { steps } from "./checks/steps.js";
 import { storedData } from "./checks/stored-data.js";
+import { takeovers } from "./checks/takeovers.js";
 import { visitors } from "./checks/visitors.js";
+import { wholeMoments } from "./checks/whole-moments.js";
 
 /** These checks change nothing. */
 export const OBSERVING_CHECKS: readonly Check[] = [
   steps,
   healthy,
   storedData,
+  takeovers,
   oneWriter,
+  standby,
   commands,
   oneRelease,
   goodReleases,
@@ -28,5 +33,5 @@ export const OBSERVING_CHECKS: readonly Check[] = [
   shortFaults,
 ];
 
-/** These checks restore and remove the stacks, so they follow the collection of the logs. */
-export const FINAL_CHECKS: readonly Check[] = [newestBackup, leftovers, daemons];
+/** These checks restore and remove the stacks, or judge what was restored, so they follow the collection of the logs. */
+export const FINAL_CHECKS: readonly Check[] = [newestBackup, wholeMoments, leftovers, daemons];

@@ -1,8 +1,9 @@
 /** What a soak has seen from outside. Steps and observers add to it, and the checks judge it. */
 import type { Order } from "../../deploy/demo/shop/orders.js";
+import type { StandbyStatus } from "../../shared/docker-api/volume.js";
 import { FAILOVER_MS } from "./limits.js";
 
-export const TRAFFIC = ["orders", "uploads"] as const;
+export const TRAFFIC = ["orders", "uploads", "notes"] as const;
 export type Traffic = (typeof TRAFFIC)[number];
 
 /** Both ends are Unix times. The end is infinite until it is known. */
@@ -19,8 +20,40 @@ export interface Excuse extends Span {
 
 /** A time in which a host may not do its part. */
 export interface Absence extends Span {
-  readonly cause: "fault" | "operator";
+  /** `managers`: a fault has taken only the host's manager, which visitors do not need. */
+  readonly cause: "fault" | "managers" | "operator";
   readonly host: string;
+}
+
+/** A fault of hosts, from its beginning until its end. */
+export interface HostFault extends Span {
+  readonly hosts: readonly string[];
+  /** What it does to the tasks that have a standby. `restart`: they go on until its end. */
+  readonly tasks: "lost" | "shut down" | "restart" | "go on";
+  /** When the first of its nodes was down, if the observer has seen that. */
+  readonly downMs: number | undefined;
+  readonly recoveredMs: number;
+}
+
+/** A time in which the observer has seen the same current copy of the notes, and the same state of its standby. */
+export interface Placement extends Span {
+  readonly host: string;
+  readonly copyId: string;
+  readonly standbyHost: string | undefined;
+  readonly state: StandbyStatus["State"];
+}
+
+/** The standby of the notes has become their current copy without the operator. */
+export interface Takeover {
+  readonly atMs: number;
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface KeptCopy {
+  readonly id: string;
+  readonly volume: string;
+  readonly items: readonly string[];
 }
 
 /** A fault that has lasted long enough to need a person. */
@@ -35,6 +68,8 @@ export interface LastingFault extends Span {
 export interface Reading extends Span {
   readonly traffic: Traffic;
   readonly items: readonly string[];
+  /** The items in the volume that gets each write first. They were read after the others. */
+  readonly drafts?: readonly string[];
 }
 
 /** A restore, which may discard what was written since its backup. */
@@ -54,14 +89,22 @@ export class Evidence {
   /** When each step began, from the beginning of the storm, by its number. */
   readonly startsMs: Record<number, number> = {};
   calmBeganMs = Infinity;
-  readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [] };
+  readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [], notes: [] };
   /** Each fault lasts until its hosts have recovered. */
   readonly faults: (Span & { readonly hosts: readonly string[] })[] = [];
+  readonly hostFaults: HostFault[] = [];
   readonly lastingFaults: LastingFault[] = [];
   readonly absences: Absence[] = [];
   readonly excuses: Excuse[] = [];
   readonly readings: Reading[] = [];
   readonly restores: Restore[] = [];
+  readonly placements: Placement[] = [];
+  /** Planned work that has switched the notes to another host, or could have. */
+  readonly switches: Span[] = [];
+  readonly takeovers: Takeover[] = [];
+  readonly keptCopies: KeptCopy[] = [];
+  /** Each problem that has opened, as `KIND SUBJECT`. */
+  readonly problems: string[] = [];
   /** Commands whose exit status contradicts the facts, or which have failed without a cause. */
   readonly wrongResults: string[] = [];
   /** Faults that were shorter than Skep tolerates, and yet made their node count as down. */
@@ -113,7 +156,18 @@ export function spanOf({ endedAtMs, sentAtMs }: Order): Span {
   return { fromMs: sentAtMs, untilMs: endedAtMs };
 }
 
-/** What both applications answer to an acknowledged request. Only uploads name their writer. */
+/** Whether a restore before the reading may have discarded the request's item. */
+export function wasDiscarded(
+  request: Order,
+  reading: Reading,
+  restores: readonly Restore[],
+): boolean {
+  return restores
+    .filter(({ fromMs, traffic }) => traffic === reading.traffic && fromMs < reading.untilMs)
+    .some(({ backupMs, untilMs }) => request.endedAtMs >= backupMs && request.sentAtMs <= untilMs);
+}
+
+/** What the applications answer to an acknowledged request. The shop names no writer. */
 export function answerOf({ answer = "" }: Order): { version?: string; writer?: string } {
   return answer.trimEnd().endsWith("}") ? (JSON.parse(answer) as object) : {};
 }

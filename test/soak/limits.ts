@@ -13,6 +13,14 @@ export const UNDO_MS = patienceMs(MINUTE_MS);
  * A primary that still runs gets 5 s and a clean shutdown, and an application without another replica has to start.
  */
 export const TAKEOVER_MS = patienceMs(15 * SECOND_MS);
+/** Its goal from the loss of a host until visitors are served on the standby (`bench standby`). */
+export const STANDBY_MS = patienceMs(15 * SECOND_MS);
+/** Its goal for the writes before that loss which the standby lacks. */
+export const LOSS_MS = patienceMs(5 * SECOND_MS);
+/** Its goal for a planned switch to the standby. */
+export const SWITCH_MS = patienceMs(5 * SECOND_MS);
+/** The default policy starts no older standby, however slow the machine is. */
+export const MAX_AGE_MS = MINUTE_MS;
 /** From the return of a host until what had to wait for it serves again. Skep has no goal for this. */
 export const RECOVERY_MS = patienceMs(45 * SECOND_MS);
 /** A command, an operation or an answer of the managers that takes longer is stuck. */

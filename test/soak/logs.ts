@@ -12,7 +12,10 @@ import { timelineOf } from "./timeline.js";
 export const TRANSCRIPT_FILE = "commands.txt";
 const STARTS_FILE = "starts.json";
 
-export async function keepClusterState({ operator }: Site, folder: string): Promise<void> {
+export async function keepClusterState(
+  { hosts, lab, operator }: Site,
+  folder: string,
+): Promise<void> {
   const commands = {
     "status.txt": ["status", "--all"],
     "operations.txt": ["operation", "ls", "--all"],
@@ -28,6 +31,10 @@ export async function keepClusterState({ operator }: Site, folder: string): Prom
   for (const [file, words] of Object.entries(commands)) {
     const { stderr, stdout } = await operator.run({ words, isQuiet: true });
     writeFileSync(join(folder, file), stdout + stderr);
+  }
+  for (const host of HOSTS) {
+    const log = join(lab.host(host).skepData, "fence/renewer.log");
+    writeFileSync(join(folder, `${host}-renewer.log`), await hosts.run(host, `cat ${log} || :`));
   }
 }
 

@@ -34,3 +34,21 @@ test("the seeds from 1 to 10 have each kind of step at least three times", () =>
   for (let seed = 1; seed <= 10; seed++) planStorm(seed, STORM_MS, kinds);
   expect(Math.min(...counts.values())).toBeGreaterThanOrEqual(3);
 });
+
+test.each([
+  /^the link of the host of the (notes|standby) is cut/,
+  /^the host of the notes loses its power/,
+  /^skepd on the host of the notes is paused/,
+  /^deploy version \d+ of notes/,
+  /^deploy version \d+-spoiled-data of notes/,
+  /^drain the host of the notes/,
+  /^drain the host of the standby/,
+  /^back up notes_data/,
+  /^restore notes_data/,
+  /^roll notes back/,
+])("the seeds from 1 to 10 have a step %s", (title) => {
+  const steps = Array.from({ length: 10 }, (_, index) =>
+    planStorm(index + 1, STORM_MS, STEP_KINDS),
+  );
+  expect(steps.flat().filter((step) => title.test(step.title))).not.toEqual([]);
+});

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { commandsIn, onlyReads } from "./remedies.js";
+import { commandsIn, stopsNothing } from "./remedies.js";
 
 test.each([
   [
@@ -16,6 +16,10 @@ test.each([
     "Otherwise check `systemctl status skepd` there. If it is gone for good, run `skep node rm a`.",
     [],
   ],
+  [
+    "To look at the files, run `skep volume backup a kept.tar`. If you need nothing of them, run `skep volume rm a b`. To return to them, run `skep volume revert a`.",
+    ["volume backup a kept.tar", "volume rm a b"],
+  ],
   ["Unless it leaks, raise its limit with `skep service update --limit-memory 1G web`.", []],
   ["Run `skep backup setup --password-file FILE REPOSITORY`.", []],
 ])("%s", (remedy, commands) => {
@@ -25,8 +29,10 @@ test.each([
 test.each([
   ["service logs web", true],
   ["history -p shop", true],
+  ["volume rm data.kept-1", true],
+  ["volume revert --copy 1 data", false],
   ["rollback 3", false],
   ["service rm logs", false],
-])("`skep %s` only reads: %s", (line, expected) => {
-  expect(onlyReads(line.split(" "))).toBe(expected);
+])("`skep %s` stops nothing: %s", (line, expected) => {
+  expect(stopsNothing(line.split(" "))).toBe(expected);
 });

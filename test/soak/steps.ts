@@ -18,6 +18,7 @@ import { cutLink } from "./faults/cut-link.js";
 import { fullDisk } from "./faults/full-disk.js";
 import { killedDaemon } from "./faults/killed-daemon.js";
 import { leak } from "./faults/leak.js";
+import { lostQuorum } from "./faults/lost-quorum.js";
 import { partition } from "./faults/partition.js";
 import { pausedDaemon } from "./faults/paused-daemon.js";
 import { pausedHost } from "./faults/paused-host.js";
@@ -25,6 +26,7 @@ import { blackout, powerCut } from "./faults/power-cut.js";
 import { reboot } from "./faults/reboot.js";
 import { repositoryAway } from "./faults/repository-away.js";
 import type { Lane } from "./plan.js";
+import { FILES, NOTES } from "./site/stacks.js";
 import type { StepKind } from "./step.js";
 
 export const STEP_KINDS: Readonly<Record<Lane, readonly StepKind[]>> = {
@@ -33,11 +35,13 @@ export const STEP_KINDS: Readonly<Record<Lane, readonly StepKind[]>> = {
     partition,
     killedDaemon("skepd"),
     killedDaemon("dockerd"),
+    lostQuorum,
     pausedDaemon("skepd"),
     pausedDaemon("dockerd"),
     pausedHost,
     reboot,
-    powerCut,
+    powerCut(),
+    powerCut("notes"),
     blackout,
     fullDisk,
     leak,
@@ -53,7 +57,8 @@ export const STEP_KINDS: Readonly<Record<Lane, readonly StepKind[]>> = {
     rollback,
     scale,
     drain,
-    moveVolume,
+    moveVolume(FILES),
+    moveVolume(NOTES),
     backup,
     restore,
     mistakenDelete,

@@ -6,10 +6,13 @@ import { type Command, lineOf } from "../site/operator.js";
 import { holdsWithin, type Site } from "../site/site.js";
 import { clockOf } from "../timeline.js";
 
+/** The users of the operations that no command has begun. */
+const SKEP_ITSELF = ["schedule", "recovery", "standby"];
+
 export interface Attempt extends Command {
   /** It is called after a success. @returns the fact that contradicts the success, if any */
   contradiction(): Promise<string | undefined> | string | undefined;
-  /** The operation that the command begins and follows, as `KIND SUBJECT`. */
+  /** The operation that the command begins and follows, as `KIND SUBJECT`. One volume stands for its group. */
   readonly operation?: string;
   /** The command should fail, so it needs no excuse for that. */
   readonly shouldFail?: boolean;
@@ -85,8 +88,12 @@ async function outcomeOfOperation(
 ): Promise<"none" | "succeeded" | "failed"> {
   const all = await managers.read("GET /skep/v1/operations", { query: { all: "1" } });
   const own = all
-    .filter(({ Kind, Subject }) => `${Kind} ${Subject}` === operation)
-    .filter(({ By, StartedAt }) => Date.parse(StartedAt) > fromMs && By.User !== "schedule");
+    .filter(({ Kind, Subject }) =>
+      Subject.split(", ").some((name) => `${Kind} ${name}` === operation),
+    )
+    .filter(
+      ({ By, StartedAt }) => Date.parse(StartedAt) > fromMs && !SKEP_ITSELF.includes(By.User),
+    );
   if (own.length === 0) return "none";
   return own.every(({ State }) => State === "succeeded") ? "succeeded" : "failed";
 }

@@ -1,6 +1,8 @@
 /** The operator deploys a version with a defect that shows before the version gets a visitor. */
 import { readServer } from "../site/servers.js";
-import { deployWords, FILES, SHOP } from "../site/stacks.js";
+import type { Site } from "../site/site.js";
+import { deployWords, FILES, NOTES, SHOP } from "../site/stacks.js";
+import { readItems } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { deployGood } from "./good-release.js";
@@ -12,6 +14,7 @@ export const badRelease: StepKind = (choices) => {
     [SHOP, "server-errors"],
     [SHOP, "failing-migration"],
     [FILES, "crash"],
+    [NOTES, "spoiled-data"],
   ]);
   const version = `${choices.number}-${defect}`;
   return {
@@ -32,6 +35,14 @@ export const badRelease: StepKind = (choices) => {
           site.evidence.wrongResults.push(`version ${version} was not undone, without a fault`);
         await deployGood(site, stack, `${choices.number}-corrected`);
       });
+      if (stack === NOTES) await expectFormerData(site, version, fromMs);
     },
   };
 };
+
+/** A fault may fail the snapshot or its restore, or cause a takeover. The data then stays. */
+async function expectFormerData(site: Site, version: string, fromMs: number): Promise<void> {
+  const { drafts = [], items } = await readItems(site, NOTES);
+  if ([...drafts, ...items].includes(version) && !site.evidence.hadHostFaultSince(fromMs))
+    site.evidence.wrongResults.push(`the undo of version ${version} has left what it wrote`);
+}

@@ -2,7 +2,8 @@
 import { STUCK_MS } from "../limits.js";
 import { ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
-import { hostOfUploads } from "../site/stored-items.js";
+import { FILES, NOTES } from "../site/stacks.js";
+import { hostOfVolume } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { withOutage } from "./planned-outage.js";
@@ -18,14 +19,15 @@ export const drain: StepKind = (choices) => {
       const host = hostOf[role];
       const refuses = host === hostOf.uploads ? (["uploads"] as const) : [];
       const fromMs = Date.now();
-      await withOutage(site, { refuses, takesHosts: true }, async () => {
+      await withOutage(site, { refuses, takesHosts: true, leaves: [host] }, async () => {
         await attempt(site, {
           words: ["node", "drain", flag, host],
           async contradiction() {
-            if (flag === "--take-volumes" && (await hostOfUploads(site)) === host)
+            if (flag === "--take-volumes" && (await hostOfVolume(site, FILES)) === host)
               return "the uploads are still there";
             // The managers have no fresh reports of a host that has a fault.
             if (site.evidence.hadHostFaultSince(fromMs)) return undefined;
+            if ((await hostOfVolume(site, NOTES)) === host) return "the notes are still there";
             return runningTaskOn(site, host);
           },
         });

@@ -1,13 +1,13 @@
 /** The operator deploys a new version that works. */
 import { readServer } from "../site/servers.js";
 import type { Site } from "../site/site.js";
-import { deployWords, FILES, SHOP, type Stack } from "../site/stacks.js";
+import { deployWords, FILES, NOTES, SHOP, type Stack } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { withOutage } from "./planned-outage.js";
 
 export const goodRelease: StepKind = (choices) => {
-  const stack = choices.oneOf([SHOP, SHOP, FILES]);
+  const stack = choices.oneOf([SHOP, SHOP, FILES, NOTES]);
   const version = String(choices.number);
   return {
     title: `deploy version ${version} of ${stack.name}`,

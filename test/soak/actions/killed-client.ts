@@ -1,5 +1,6 @@
 /** The command of another action is killed, and the cluster has to end its operation alone. */
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { FILES, NOTES } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
 import { backup } from "./backup.js";
 import { badRelease } from "./bad-release.js";
@@ -9,7 +10,8 @@ import { moveVolume } from "./move-volume.js";
 import { restore } from "./restore.js";
 
 export const killedClient: StepKind = (choices) => {
-  const kind = choices.oneOf([goodRelease, badRelease, moveVolume, drain, backup, restore]);
+  const move = moveVolume(choices.oneOf([FILES, NOTES]));
+  const kind = choices.oneOf([goodRelease, badRelease, move, drain, backup, restore]);
   const step = kind(choices);
   const afterS = choices.between(2, Math.ceil(step.usualS / 2));
   return {

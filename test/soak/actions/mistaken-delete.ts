@@ -5,7 +5,7 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import { STUCK_MS } from "../limits.js";
 import { holdsWithin, type Site } from "../site/site.js";
 import { SHOP } from "../site/stacks.js";
-import { readInTask } from "../site/stored-items.js";
+import { outputOf } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { withOutage } from "./planned-outage.js";
@@ -64,7 +64,7 @@ function sqlIn(service: string, statement: string): string[] {
 }
 
 async function change(site: Site, statement: string): Promise<void> {
-  if ((await readInTask(site, sqlIn(LIVE, statement))) === undefined)
+  if ((await outputOf(site, sqlIn(LIVE, statement))) === undefined)
     throw new Error(`the database does not run: ${statement}`);
 }
 

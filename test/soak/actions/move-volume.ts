@@ -1,28 +1,34 @@
-/** The operator moves the uploads to another host. */
+/** The operator moves a stack's volumes to another host. For the notes, that is their standby or the third host. */
 import { HOSTS } from "../site/hosts.js";
-import { FILES } from "../site/stacks.js";
-import { hostOfUploads } from "../site/stored-items.js";
+import { NOTES, type Stack } from "../site/stacks.js";
+import { hostOfVolume } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { withOutage } from "./planned-outage.js";
 
-export const moveVolume: StepKind = (choices) => {
-  const which = choices.oneOf([0, 1]);
-  return {
-    title: "move the uploads",
-    usualS: 25,
-    async run(site) {
-      const target = HOSTS.filter((host) => host !== site.observer.hostOf.uploads)[which]!;
-      await withOutage(site, { refuses: ["uploads"] }, () =>
-        attempt(site, {
-          words: ["volume", "move", "--stop", `--to=${target}`, FILES.volume],
-          operation: `move ${FILES.volumeKey}`,
-          async contradiction() {
-            const host = await hostOfUploads(site);
-            return host === target ? undefined : `the volume is on ${host}`;
-          },
-        }),
-      );
-    },
+export function moveVolume(stack: Stack): StepKind {
+  const hasStandby = stack === NOTES;
+  const outage = hasStandby ? { leaves: HOSTS } : { refuses: [stack.traffic] };
+  const flags = hasStandby ? [] : ["--stop"];
+  return (choices) => {
+    const which = choices.oneOf([0, 1]);
+    return {
+      title: `move the ${stack.traffic}`,
+      usualS: hasStandby ? 15 : 25,
+      async run(site) {
+        const source = await hostOfVolume(site, stack);
+        const target = HOSTS.filter((host) => host !== source)[which]!;
+        await withOutage(site, outage, () =>
+          attempt(site, {
+            words: ["volume", "move", ...flags, `--to=${target}`, stack.volume],
+            operation: `move ${stack.volumeKey}`,
+            async contradiction() {
+              const host = await hostOfVolume(site, stack);
+              return host === target ? undefined : `the volume is on ${host}`;
+            },
+          }),
+        );
+      },
+    };
   };
-};
+}

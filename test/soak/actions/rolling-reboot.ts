@@ -15,7 +15,9 @@ export const rollingReboot: StepKind = (choices) => {
     usualS: 45 * hosts.length,
     run(site) {
       const refuses = hosts.includes(site.observer.hostOf.uploads) ? [FILES.traffic] : [];
-      return withOutage(site, { refuses, takesHosts: true }, () => reboot(site, hosts));
+      return withOutage(site, { refuses, takesHosts: true, leaves: hosts }, () =>
+        reboot(site, hosts),
+      );
     },
   };
 };

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 
 import { SHOP } from "../site/stacks.js";
-import { readInTask } from "../site/stored-items.js";
+import { outputOf } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
 import { withOutage } from "./planned-outage.js";
@@ -18,7 +18,7 @@ export const rotatePassword: StepKind = () => ({
         words: ["secret", "rotate", "shop_db_password", "-"],
         input: password,
         async contradiction() {
-          const found = await readInTask(site, read);
+          const found = await outputOf(site, read);
           return found === password ? undefined : "a server does not have that password";
         },
       }),

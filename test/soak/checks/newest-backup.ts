@@ -1,4 +1,4 @@
-/** Restores both volumes, and expects everything that was acknowledged before their backups. */
+/** Restores the volumes of each stack, and expects everything that was acknowledged before their backups. */
 import { runWhenFree } from "../actions/attempt.js";
 import { CALM_MS } from "../calm.js";
 import { RECOVERY_MS } from "../limits.js";

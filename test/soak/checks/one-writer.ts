@@ -1,12 +1,13 @@
-/** Each upload names the task that has stored it, so two tasks that served side by side show in the answers. */
+/** Each upload and each note names the task that has stored it, so two tasks that served side by side show in the answers. */
 import type { Order } from "../../../deploy/demo/shop/orders.js";
-import { answerOf } from "../evidence.js";
+import { answerOf, TRAFFIC } from "../evidence.js";
 import { clockOf } from "../timeline.js";
 import type { Check } from "./check.js";
 
 export const oneWriter: Check = {
   name: "no volume had two writers",
-  run: ({ evidence }) => writersSideBySide(evidence.requests.uploads),
+  run: ({ evidence }) =>
+    TRAFFIC.flatMap((traffic) => writersSideBySide(evidence.requests[traffic])),
 };
 
 export function writersSideBySide(uploads: readonly Order[]): string[] {
@@ -28,7 +29,7 @@ export function writersSideBySide(uploads: readonly Order[]): string[] {
       .filter(([, b]) => a.fromMs < b.untilMs && b.fromMs < a.untilMs)
       .map(([second, b]) => {
         const since = clockOf(Math.max(a.fromMs, b.fromMs));
-        return `the tasks ${first} and ${second} have both stored uploads after ${since}`;
+        return `the tasks ${first} and ${second} have both written after ${since}`;
       }),
   );
 }

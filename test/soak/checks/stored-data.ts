@@ -1,13 +1,14 @@
-/** Compares the acknowledged orders and uploads with each reading of the stored ones. */
-import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
-import type { Evidence, Reading } from "../evidence.js";
+/** Compares the acknowledged requests with each reading of the stored items. */
+import { isAcknowledged, judgeOrders } from "../../../deploy/demo/shop/orders.js";
+import { type Evidence, type Reading, wasDiscarded } from "../evidence.js";
 import { STACKS } from "../site/stacks.js";
 import { readItems } from "../site/stored-items.js";
 import { clockOf } from "../timeline.js";
 import type { Check } from "./check.js";
+import { atRiskIn } from "./takeovers.js";
 
 export const storedData: Check = {
-  name: "every acknowledged order and upload is there",
+  name: "every acknowledged write is there",
   async run(site) {
     for (const stack of STACKS) await readItems(site, stack);
     const { evidence } = site;
@@ -15,16 +16,17 @@ export const storedData: Check = {
   },
 };
 
-export function lossesIn(reading: Reading, { requests, restores }: Evidence): string[] {
+export function lossesIn(reading: Reading, evidence: Evidence): string[] {
+  const { requests, restores, takeovers } = evidence;
   const { fromMs, items, traffic, untilMs } = reading;
-  const earlierRestores = restores.filter(
-    (restore) => restore.traffic === traffic && restore.fromMs < untilMs,
+  const atRisk = new Set(
+    takeovers
+      .filter(({ atMs }) => atMs < untilMs)
+      .flatMap((takeover) => atRiskIn(takeover, evidence)),
   );
-  const wasDiscarded = ({ endedAtMs, sentAtMs }: Order): boolean =>
-    earlierRestores.some((restore) => endedAtMs >= restore.backupMs && sentAtMs <= restore.untilMs);
-  const due = requests[traffic].filter(
-    (request) => isAcknowledged(request) && request.endedAtMs < fromMs && !wasDiscarded(request),
-  );
+  const due = requests[traffic]
+    .filter((request) => isAcknowledged(request) && request.endedAtMs < fromMs)
+    .filter((request) => !wasDiscarded(request, reading, restores) && !atRisk.has(request));
   const { doubled, lost } = judgeOrders(due, items);
   const describe = (found: readonly string[], fate: string): string[] => {
     const times = due.filter(({ item }) => found.includes(item)).map(({ sentAtMs }) => sentAtMs);

@@ -11,21 +11,38 @@ import {
   type Traffic,
   without,
 } from "../evidence.js";
-import { FAILOVER_MS } from "../limits.js";
+import { FAILOVER_MS, SWITCH_MS } from "../limits.js";
 import { burstsOf, clockOf, describeBurst, secondsOf } from "../timeline.js";
 import type { Check } from "./check.js";
+import { outagesOfNotes } from "./notes-outages.js";
 
 export const visitors: Check = {
   name: "visitors were refused only while a fault excuses it",
   run: ({ evidence }) => TRAFFIC.flatMap((traffic) => unexcusedOutages(evidence, traffic)),
 };
 
+export function excusesFor(evidence: Evidence, traffic: Traffic): Excuse[] {
+  const excusing = (extent: Excuse["extent"], spans: readonly Span[]): Excuse[] =>
+    spans.map(({ fromMs, untilMs }) => ({ traffic, extent, fromMs, untilMs }));
+  const excuses = [
+    ...evidence.excuses.filter((excuse) => excuse.traffic === traffic),
+    ...excusing("all", timesWithoutMajority(evidence.absences)),
+  ];
+  if (traffic !== "notes") return excuses;
+  return [
+    ...excuses,
+    ...excusing("all", outagesOfNotes(evidence)),
+    ...excusing("some", evidence.switches),
+  ];
+}
+
 export function unexcusedOutages(evidence: Evidence, traffic: Traffic): string[] {
   const requests = evidence.requests[traffic];
-  const excuses: Pick<Excuse, "extent" | "fromMs" | "untilMs">[] = [
-    ...evidence.excuses.filter((excuse) => excuse.traffic === traffic),
-    ...timesWithoutMajority(evidence.absences).map((span) => ({ ...span, extent: "all" as const })),
-  ];
+  const excuses = excusesFor(evidence, traffic);
+  const limitOf = (gap: Span): number =>
+    traffic === "notes" && evidence.switches.some((work) => overlap(work, gap))
+      ? SWITCH_MS
+      : FAILOVER_MS;
   const refused = requests.filter(
     (request) =>
       !isAcknowledged(request) && !excuses.some((excuse) => overlap(excuse, spanOf(request))),
@@ -33,25 +50,28 @@ export function unexcusedOutages(evidence: Evidence, traffic: Traffic): string[]
   const outages = excuses.filter(({ extent }) => extent === "all");
   const gaps = timesWithoutSuccess(requests)
     .flatMap((gap) => outages.reduce((rest, outage) => without(rest, outage), [gap]))
-    .filter(({ fromMs, untilMs }) => untilMs - fromMs > FAILOVER_MS);
+    .filter((gap) => gap.untilMs - gap.fromMs > limitOf(gap));
   return [
     ...burstsOf(refused).map(
       (burst) => `${traffic} from ${clockOf(burst[0]!.sentAtMs)} failed: ${describeBurst(burst)}`,
     ),
     ...gaps.map(
-      ({ fromMs, untilMs }) =>
-        `no ${traffic} succeeded for ${secondsOf(untilMs - fromMs)} from ${clockOf(fromMs)}, and the limit is ${secondsOf(FAILOVER_MS)}`,
+      (gap) =>
+        `no ${traffic} succeeded for ${secondsOf(gap.untilMs - gap.fromMs)} from ${clockOf(gap.fromMs)}, and the limit is ${secondsOf(limitOf(gap))}`,
     ),
   ];
 }
 
-/** The managers and the database each need two of the three hosts. Planned work alone must leave them that. */
+/**
+ * The managers and the database each need two of the three hosts. Planned work alone must leave them that.
+ * Lost managers alone refuse nobody, but they stop planned work midway.
+ */
 function timesWithoutMajority(absences: readonly Absence[]): Span[] {
   return absences.flatMap((a, index) =>
     absences
       .slice(index + 1)
       .filter((b) => a.host !== b.host && overlap(a, b))
-      .filter((b) => a.cause === "fault" || b.cause === "fault")
+      .filter((b) => a.cause === "fault" || a.cause !== b.cause)
       .map((b) => ({
         fromMs: Math.max(a.fromMs, b.fromMs),
         untilMs: Math.min(a.untilMs, b.untilMs) + FAILOVER_MS,

@@ -2,18 +2,24 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { type Span, TRAFFIC, withFailover } from "../evidence.js";
+import { type Absence, type HostFault, type Span, TRAFFIC, withFailover } from "../evidence.js";
 import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS, TAKEOVER_MS } from "../limits.js";
 import { HOSTS } from "../site/hosts.js";
-import { nameOf, ROLES } from "../site/observer.js";
+import { nameOf, type Role, ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
 import type { Choices, Step } from "../step.js";
 import { clockOf, secondsOf } from "../timeline.js";
 
 export interface Fault {
   readonly title: string;
+  /** The role of the chosen host. By default the seed chooses it. */
+  readonly role?: Role | undefined;
+  /** By default the seed chooses the length too. */
+  readonly lengthS?: number;
   /** The hosts that cannot do their part meanwhile. The default is the chosen one. */
   absent?(host: string): readonly string[];
+  /** The default is `fault`. */
+  readonly absence?: Absence["cause"];
   /**
    * `failover`: visitors are refused only just after its start and its end. `some`: those who reach
    * the wrong host are refused while it lasts. `all`: Skep promises nothing.
@@ -21,6 +27,8 @@ export interface Fault {
   readonly refuses: "nobody" | "failover" | "some" | "all";
   /** The containers of its host go on, also when the node is down. */
   readonly keepsContainers?: true;
+  /** By default they go on if the containers do, and are lost otherwise. */
+  readonly tasks?: HostFault["tasks"];
   /** If it ends within this time, its node must not count as down, and so keeps its tasks. */
   readonly toleratedS?: number;
   /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
@@ -41,10 +49,10 @@ export const nodeIsDown = (host: string): string => `node.down ${host}`;
 
 /** Chooses a host by its role, and a length. A fault that lasts ends as soon as it is a problem. */
 export function faultStep(choices: Choices, fault: Fault): Step {
-  const role = choices.oneOf([...ROLES, "any"]);
+  const role = fault.role ?? choices.oneOf([...ROLES, "any"]);
   const anyHost = choices.oneOf(HOSTS);
   const lasts = choices.between(1, 4) === 1 && fault.problem !== undefined;
-  const lengthS = choices.oneOf([choices.between(1, 5), choices.between(6, 25)]);
+  const lengthS = fault.lengthS ?? choices.oneOf([choices.between(1, 5), choices.between(6, 25)]);
   const place = role === "any" ? anyHost : `the host of the ${role}`;
   const length = lasts ? "until it is a problem" : `for ${lengthS} s`;
   return {
@@ -63,8 +71,8 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   const title = fault.title.replace("HOST", host);
   const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
   evidence.faults.push(span);
-  const wasWhole = observer.wholeHosts.includes(host);
-  const keepsPrimary = fault.keepsContainers === true && observer.hostOf.primary === host;
+  const wasWhole = absent.every((name) => observer.wholeHosts.includes(name));
+  const keepsPrimary = fault.keepsContainers === true && absent.includes(observer.hostOf.primary);
   const hadAllServers =
     absent.includes(host) && observer.serverHosts.every((name) => name === host);
   const hadUploads = absent.includes(observer.hostOf.uploads);
@@ -81,27 +89,44 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
     evidence.note("fault", `ended: ${title}`);
     return [begun, { fromMs: endMs, untilMs: Date.now() }];
   });
-  const downMs = observer.downMs.get(host) ?? 0;
+  const whole = { fromMs: start.fromMs, untilMs: end.untilMs };
+  const downMs = firstDownMs(site, absent, whole.fromMs);
   await awaitRecovery(site, absent);
   span.untilMs = Date.now();
-  for (const name of absent) evidence.absences.push({ ...span, cause: "fault", host: name });
-
-  const whole = { fromMs: start.fromMs, untilMs: end.untilMs };
-  if (fault.refuses === "failover")
-    for (const change of [start, end]) evidence.excuse(TRAFFIC, "some", withFailover(change));
-  else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
-  if ((keepsPrimary || hadAllServers) && downMs > whole.fromMs)
-    evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + TAKEOVER_MS });
+  const { absence: cause = "fault", tasks = fault.keepsContainers ? "go on" : "lost" } = fault;
+  for (const name of absent) evidence.absences.push({ ...span, cause, host: name });
+  if (absent.length > 0)
+    evidence.hostFaults.push({ ...whole, hosts: absent, tasks, downMs, recoveredMs: span.untilMs });
 
   const lengthMs = whole.untilMs - whole.fromMs;
-  if (lengthMs >= (fault.toleratedS ?? 0) * SECOND_MS) {
+  const isTolerated = lengthMs < (fault.toleratedS ?? 0) * SECOND_MS;
+  // The lease of the notes outlasts a daemon that is back soon.
+  const refused = TRAFFIC.filter((traffic) => traffic !== "notes" || !isTolerated);
+  if (fault.refuses === "failover")
+    for (const change of [start, end]) evidence.excuse(refused, "some", withFailover(change));
+  else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
+  if ((keepsPrimary || hadAllServers) && downMs !== undefined)
+    evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + TAKEOVER_MS });
+
+  if (!isTolerated) {
     if (hadUploads || absent.includes(observer.hostOf.uploads))
       evidence.excuse(["uploads"], "all", withFailover(span));
-  } else if (wasWhole && downMs > whole.fromMs) {
+  } else if (wasWhole && downMs !== undefined) {
     evidence.overreactions.push(
       `${title} at ${clockOf(whole.fromMs)} for ${secondsOf(lengthMs)}, and its node was down`,
     );
   }
+}
+
+function firstDownMs(
+  { observer }: Site,
+  hosts: readonly string[],
+  sinceMs: number,
+): number | undefined {
+  const times = hosts
+    .map((host) => observer.downMs.get(host) ?? 0)
+    .filter((atMs) => atMs > sinceMs);
+  return times.length === 0 ? undefined : Math.min(...times);
 }
 
 async function lastUntilProblem(site: Site, fault: Fault, host: string): Promise<void> {

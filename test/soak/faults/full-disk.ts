@@ -16,6 +16,8 @@ export const fullDisk: StepKind = (choices) =>
   faultStep(choices, {
     title: "the disk of HOST is full",
     refuses: "some",
+    // The file of a pool is allocated in full.
+    tasks: "go on",
     problem: (host) => `node.disk ${host}`,
     async begin({ hosts }, host) {
       await hosts.run(host, FILL);

@@ -3,14 +3,18 @@ import type { DaemonName } from "../../../deploy/lab/daemons.js";
 import type { StepKind } from "../step.js";
 import { faultStep, nodeIsDown } from "./fault.js";
 
+/** The session limit is 30 s, and a started daemon needs a moment to connect. */
+export const SKEPD_TOLERATED_S = 25;
+
 export function killedDaemon(daemon: DaemonName): StepKind {
   return (choices) =>
     faultStep(choices, {
       title: `${daemon} on HOST is killed`,
       refuses: "failover",
       keepsContainers: true,
-      // The session limit is 30 s, and a started daemon needs a moment to connect.
-      toleratedS: daemon === "skepd" ? 25 : 0,
+      // An engine without live restore ends its containers when it starts.
+      tasks: daemon === "skepd" ? "go on" : "restart",
+      toleratedS: daemon === "skepd" ? SKEPD_TOLERATED_S : 0,
       problem: nodeIsDown,
       async begin({ hosts }, host) {
         await hosts.kill(host, daemon);

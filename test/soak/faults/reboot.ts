@@ -6,6 +6,7 @@ export const reboot: StepKind = (choices) =>
   faultStep(choices, {
     title: "HOST is shut down",
     refuses: "failover",
+    tasks: "shut down",
     async begin({ hosts }, host) {
       await hosts.shutDown(host);
       return () => hosts.boot(host);

@@ -6,6 +6,7 @@ import { commandInNetworkOf } from "../../../deploy/lab/host-command.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { runProgram } from "../../../deploy/lab/run-program.js";
 import { childrenOf, processes } from "../../../deploy/provision/processes.mjs";
+import { DEVICE_LINKS } from "../../../worker/engine/core/pooled-options.js";
 import { SHELLS_MAX } from "../../../worker/network/kernel/program-runner.js";
 import { hostInventory } from "../../e2e/cluster/leftovers.js";
 import { HOSTS } from "./hosts.js";
@@ -18,14 +19,29 @@ const ADDRESSES_AND_MOUNTS = `
   ip -o -4 address | awk '{ print "address", $4, "on", $2 }'
   awk '$2 != "/run/docker/netns/default" { print "mount", $2 }' /proc/self/mounts`;
 
+/** The argument is the data directory of `skepd`. The snapshots are in the pool's file. */
+const POOL_AND_RENEWER = `
+  find "$1/pool" "$1/fence" ${DEVICE_LINKS} ! -type d -printf 'file %p\\n' 2>/dev/null || :
+  grep --files-with-matches --no-messages 'renewer-mai[n]' /proc/[0-9]*/cmdline | sed 's/^/renewer /'`;
+
 export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
   const more = HOSTS.map(async (host) => {
-    const { stdout } = await lab.exec(host, ["sh", "-ec", ADDRESSES_AND_MOUNTS]);
+    const script = ADDRESSES_AND_MOUNTS + POOL_AND_RENEWER;
+    const { stdout } = await lab.exec(host, ["sh", "-ec", script, "sh", lab.host(host).skepData]);
     return stdout.split("\n").map((line) => `${host}: ${line}`);
   });
-  const lines = await Promise.all([hostInventory(lab), ...more]);
+  const lines = await Promise.all([hostInventory(lab), loopDevicesOf(lab), ...more]);
   const descriptors = HOSTS.map((host) => [host, countDescriptors(daemonOf(lab, host))] as const);
   return { inventory: lines.flat(), descriptors: new Map(descriptors) };
+}
+
+/** All hosts share the machine's loop devices, and a disk gets another one at each boot. */
+async function loopDevicesOf(lab: Laboratory): Promise<string[]> {
+  const files = await runProgram(["losetup", "--noheadings", "--raw", "--output=BACK-FILE"]);
+  return files
+    .split("\n")
+    .filter((file) => file.includes(lab.dir))
+    .map((file) => `the loop device of ${file}`);
 }
 
 /** `skepd` keeps a shell open for each program that it has run at once, up to a limit (`program-runner.ts`). */

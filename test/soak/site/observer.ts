@@ -2,13 +2,15 @@
 import { pause } from "../../../shared/async/signals.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Problem } from "../../../shared/docker-api/problem.js";
+import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type { Absence, Evidence } from "../evidence.js";
+import { clockOf } from "../timeline.js";
 import type { Hosts } from "./hosts.js";
 import type { Managers } from "./managers.js";
-import { FILES, SHOP } from "./stacks.js";
+import { FILES, NOTES, SHOP } from "./stacks.js";
 
-export const ROLES = ["leader", "primary", "uploads"] as const;
+export const ROLES = ["leader", "primary", "uploads", "notes", "standby"] as const;
 export type Role = (typeof ROLES)[number];
 
 const MEMBER = /^shop_db(-etcd)?\./;
@@ -16,8 +18,14 @@ const MEMBERS_PER_HOST = 2;
 const INTERVAL_MS = 2 * SECOND_MS;
 
 export class Observer {
-  /** The last host that was seen to have the managers' leader, the database's primary, and the volume. */
-  readonly hostOf: Record<Role, string> = { leader: "", primary: "", uploads: "" };
+  /** The last host that was seen to have the managers' leader, the database's primary, each volume, and the notes' standby. */
+  readonly hostOf: Record<Role, string> = {
+    leader: "",
+    primary: "",
+    uploads: "",
+    notes: "",
+    standby: "",
+  };
   /** Ready hosts on which every task that should run is ready. */
   wholeHosts: readonly string[] = [];
   /** The hosts with a ready task that takes orders. */
@@ -74,6 +82,7 @@ export class Observer {
     this.#noteRole("leader", names.get(leader?.ID));
     this.#noteRole("primary", names.get(primary?.NodeID));
     this.#noteRole("uploads", uploads?.Hostname);
+    this.#noteNotes(volumes.filter(({ Key }) => Key === NOTES.volumeKey));
     for (const { ID, Spec, Status, UpdatedAt } of nodes) {
       const host = names.get(ID) ?? ID;
       if (Status.State === "down" && !this.#facts.get(host)?.startsWith("down"))
@@ -98,6 +107,32 @@ export class Observer {
     this.#noteProblems(Open);
   }
 
+  #noteNotes(copies: readonly ClusterVolume[]): void {
+    const current = copies.find(({ Role }) => Role === "current");
+    this.#noteRole("notes", current?.Hostname);
+    this.#noteRole("standby", current?.Standby?.Hostname);
+    if (current === undefined) return;
+    const { CopyID: copyId = "", Hostname: host, Origin, Standby } = current;
+    const { Hostname: standbyHost, Reason = "", State: state = "none" } = Standby ?? {};
+    this.#noteFact("state of the standby", `${state} ${Reason}`.trim());
+
+    const { placements, takeovers } = this.#evidence;
+    const last = placements.at(-1);
+    if (last?.copyId === copyId && last.standbyHost === standbyHost && last.state === state) return;
+    const isNewCopy = placements.every((placement) => placement.copyId !== copyId);
+    const fromMs = Date.now();
+    if (last !== undefined) last.untilMs = fromMs;
+    placements.push({ host, copyId, standbyHost, state, fromMs, untilMs: Infinity });
+    if (!isNewCopy || Origin?.MomentAt === undefined) return;
+    const replacedMs = copies.map(({ ReplacedAt = Origin.At }) => Date.parse(ReplacedAt));
+    const atMs = Math.max(...replacedMs);
+    takeovers.push({ atMs, from: Origin.From ?? "", to: host });
+    this.#evidence.note(
+      "cluster",
+      `${host} has taken over at ${clockOf(atMs)}, with the notes of ${clockOf(Date.parse(Origin.MomentAt))}`,
+    );
+  }
+
   /** The member may have left just after the look before, and may return just before the next one. */
   #noteMemberAway(host: string, lookedMs: number): void {
     const fromMs = this.lookedMs === 0 ? lookedMs : this.lookedMs;
@@ -120,8 +155,10 @@ export class Observer {
   #noteProblems(open: readonly Problem[]): void {
     const lacks = (list: readonly Problem[]) => (problem: Problem) =>
       !list.some(({ ID }) => ID === problem.ID);
-    for (const problem of open.filter(lacks(this.problems)))
+    for (const problem of open.filter(lacks(this.problems))) {
+      this.#evidence.problems.push(nameOf(problem));
       this.#evidence.note("problem", `${nameOf(problem)} has opened: ${problem.Cause}`);
+    }
     for (const problem of this.problems.filter(lacks(open)))
       this.#evidence.note("problem", `${nameOf(problem)} has closed`);
     this.problems = open;

@@ -1,4 +1,4 @@
-/** Forms the cluster of a laboratory, sets up its repository, and deploys both stacks. */
+/** Forms the cluster of a laboratory, sets up its repository, and deploys the stacks. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 

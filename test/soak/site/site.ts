@@ -28,7 +28,7 @@ export interface Site {
 }
 
 export interface HostsContent {
-  /** One line for each container, device, address, route, rule and mount. */
+  /** One line for each container, device, address, route, rule, mount, file of a pool and renewer. */
   readonly inventory: readonly string[];
   /** The number of file descriptors of each host's `skepd`. */
   readonly descriptors: ReadonlyMap<string, number>;

@@ -1,4 +1,4 @@
-/** The two stacks of the site, and how the operator deploys and reads them. */
+/** The stacks of the site, and how the operator deploys and reads them. */
 import { join } from "node:path";
 
 import { SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
@@ -11,6 +11,10 @@ const FOLDER = join(SHOP_FOLDER, "../../../test/soak/stacks");
 export const VERSION_LABEL = "soak.version";
 /** The soak writes this file of the shop into the operator's directory. */
 export const OFFLINE_FILE = "offline.yaml";
+/** Lists show this many characters of the id of a backup or a copy. */
+export const SHORT_ID = 8;
+/** In the output of `listItems`, the drafts follow this line. */
+export const DRAFTS_LINE = "drafts:";
 
 export interface Stack {
   readonly name: string;
@@ -45,11 +49,35 @@ export const FILES: Stack = {
   server: "files_web",
   volume: "files_uploads",
   volumeKey: "files_uploads",
-  listItems: ["exec", "files_web", "sh", "-c", "find /data/uploads -type f | xargs -r cat"],
+  listItems: ["exec", "files_web", "sh", "-c", printItems("/data/uploads")],
   stopsFirst: true,
 };
 
-export const STACKS = [SHOP, FILES];
+/** These volumes have a standby. */
+export const NOTES_VOLUMES = ["notes_drafts", "notes_data"];
+
+export const NOTES: Stack = {
+  name: "notes",
+  files: [join(FOLDER, "notes/compose.yaml")],
+  traffic: "notes",
+  server: "notes_web",
+  volume: "notes_data",
+  volumeKey: "notes_data",
+  listItems: [
+    "exec",
+    "notes_web",
+    "sh",
+    "-ec",
+    `${printItems("/data/notes")}; echo ${DRAFTS_LINE}; ${printItems("/drafts/notes")}`,
+  ],
+  stopsFirst: true,
+};
+
+export const STACKS = [SHOP, FILES, NOTES];
+
+function printItems(folder: string): string {
+  return `find ${folder} -type f | xargs -r cat`;
+}
 
 /** @param defect names a file in `stacks/defects/` */
 export function deployWords({ files }: Stack, defect?: string): string[] {

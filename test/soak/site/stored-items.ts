@@ -4,18 +4,16 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Reading, Restore } from "../evidence.js";
 import { NOTICE_MS, RECOVERY_MS } from "../limits.js";
 import { holdsWithin, type Site } from "./site.js";
-import { FILES, type Stack } from "./stacks.js";
+import { DRAFTS_LINE, SHORT_ID, type Stack } from "./stacks.js";
 
 /** restic takes a snapshot's time at its own start, which may be just after that of a dump. */
 const DUMP_LEAD_MS = 5 * SECOND_MS;
-/** `skep backup ls` shows this many characters of an id. */
-const SHORT_ID = 8;
 
 /**
- * Repeats a `skep exec` until it succeeds, because a fault may have the task's host just now.
+ * Repeats a command until it succeeds, because a fault may have the host that it needs just now.
  * @returns its output, or undefined if it keeps failing
  */
-export async function readInTask(
+export async function outputOf(
   { operator }: Site,
   words: readonly string[],
 ): Promise<string | undefined> {
@@ -31,15 +29,16 @@ export async function readInTask(
 /** @throws if the stack does not answer for a long time */
 export async function readItems(site: Site, { listItems, traffic }: Stack): Promise<Reading> {
   const fromMs = Date.now();
-  const items = (await readInTask(site, listItems))?.split("\n");
-  if (items === undefined) throw new Error(`the ${traffic} cannot be read`);
-  const reading = { traffic, items, fromMs, untilMs: Date.now() };
+  const output = await outputOf(site, listItems);
+  if (output === undefined) throw new Error(`the ${traffic} cannot be read`);
+  const [items = [], drafts] = output.split(DRAFTS_LINE).map((part) => part.split("\n"));
+  const reading = { traffic, items, ...(drafts && { drafts }), fromMs, untilMs: Date.now() };
   site.evidence.readings.push(reading);
   return reading;
 }
 
-export async function hostOfUploads({ managers }: Site): Promise<string> {
-  const { Copies } = await managers.read("GET /skep/v1/volumes/:id", { id: FILES.volumeKey });
+export async function hostOfVolume({ managers }: Site, { volumeKey }: Stack): Promise<string> {
+  const { Copies } = await managers.read("GET /skep/v1/volumes/:id", { id: volumeKey });
   return Copies.find(({ Role }) => Role === "current")?.Hostname ?? "no host";
 }
 

@@ -1,4 +1,4 @@
-/** Sends orders and uploads from the laboratory's switch. */
+/** Sends orders, uploads and notes from the laboratory's switch. */
 import { type ShopAddress, withOrders } from "../../../deploy/demo/shop/orders.js";
 import { PREFIX_LENGTH, SWITCH } from "../../../deploy/lab/layout.js";
 import { HOSTS } from "./hosts.js";

@@ -1,14 +1,17 @@
-/** Stores each upload as a file that contains its item, and answers once the file is on the disk. */
+/** Stores each upload as a file that contains its item, in one folder after the other, and answers once all are on the disk. */
 import { mkdir, open } from "node:fs/promises";
 import { createServer } from "node:http";
 import { hostname } from "node:os";
+import { dirname } from "node:path";
 
-const FOLDER = "/data/uploads";
+const FOLDERS = (process.env["FOLDERS"] ?? "/data/uploads").split(" ");
 /** Requests that were sent before SIGTERM may still wait to be accepted. */
 const DRAIN_MS = 1_000;
 
-await mkdir(FOLDER, { recursive: true });
-await sync("/data");
+for (const folder of FOLDERS) {
+  await mkdir(folder, { recursive: true });
+  await sync(dirname(folder));
+}
 
 const server = createServer(({ method, url = "/" }, response) => {
   const { pathname, searchParams } = new URL(url, "http://files");
@@ -31,14 +34,22 @@ process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit(0))
 
 /** @param {string} item */
 async function store(item) {
-  const file = await open(`${FOLDER}/${encodeURIComponent(item)}`, "w");
+  for (const folder of FOLDERS) await storeIn(folder, item);
+}
+
+/**
+ * @param {string} folder
+ * @param {string} item
+ */
+async function storeIn(folder, item) {
+  const file = await open(`${folder}/${encodeURIComponent(item)}`, "w");
   try {
     await file.writeFile(`${item}\n`);
     await file.sync();
   } finally {
     await file.close();
   }
-  await sync(FOLDER);
+  await sync(folder);
 }
 
 /** @param {string} path */

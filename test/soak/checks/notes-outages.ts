@@ -1,0 +1,85 @@
+/** The times in which a fault excuses all visitors of the application with a standby. */
+import {
+  type Evidence,
+  type HostFault,
+  overlap,
+  type Placement,
+  type Span,
+  withFailover,
+} from "../evidence.js";
+import { STANDBY_MS } from "../limits.js";
+
+export function outagesOfNotes(evidence: Evidence): Span[] {
+  return evidence.hostFaults.flatMap((fault) => [
+    ...outagesOfPrimary(fault, evidence),
+    ...fencedTimes(fault, evidence),
+    ...interruptedSwitches(fault, evidence),
+  ]);
+}
+
+function outagesOfPrimary(fault: HostFault, evidence: Evidence): Span[] {
+  const hit = seenDuring(fault, evidence).filter(({ host }) => fault.hosts.includes(host));
+  if (hit.length === 0) return [];
+  const outages = lossTimes(fault, evidence).map((fromMs) => ({
+    fromMs,
+    untilMs: fromMs + STANDBY_MS,
+  }));
+  return outages.flatMap((outage) =>
+    couldTakeOver(fault, outage, hit, evidence)
+      ? [outage]
+      : [outage, withFailover({ fromMs: outage.fromMs, untilMs: fault.recoveredMs })],
+  );
+}
+
+/** The moments from which the task is lost. One that goes on is fenced only once its node is down. */
+function lossTimes(fault: HostFault, { takeovers }: Evidence): number[] {
+  const { downMs, fromMs, tasks, untilMs } = fault;
+  if (tasks === "lost" || tasks === "shut down") return [fromMs];
+  const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);
+  // The observer misses a node that is down only just before the fault ends.
+  if (wasTakenOver) return [downMs ?? untilMs];
+  return [downMs, tasks === "restart" ? untilMs : undefined].filter((atMs) => atMs !== undefined);
+}
+
+/** A takeover needs a quorum of managers, and an active standby with a moment of the current copy. */
+function couldTakeOver(
+  fault: HostFault,
+  outage: Span,
+  hit: readonly Placement[],
+  { absences }: Evidence,
+): boolean {
+  const before = hit.find(({ fromMs }) => fromMs <= fault.fromMs);
+  if (fault.hosts.length > 1 || before?.state !== "current") return false;
+  if (hit.some(({ copyId }) => copyId !== before.copyId)) return false;
+  return !absences.some(
+    (absence) =>
+      absence.cause === "operator" &&
+      !fault.hosts.includes(absence.host) &&
+      overlap(absence, outage),
+  );
+}
+
+/** A primary that reaches neither its standby nor a leader is fenced. */
+function fencedTimes(fault: HostFault, evidence: Evidence): Span[] {
+  const hasLostStandby = seenDuring(fault, evidence).some(({ standbyHost = "" }) =>
+    fault.hosts.includes(standbyHost),
+  );
+  return fault.hosts.length > 1 && hasLostStandby ? [withFailover(fault)] : [];
+}
+
+/** A switch holds the tasks, and needs both hosts and the leader. Skep has no goal for one that loses any of them. */
+function interruptedSwitches(fault: HostFault, { switches }: Evidence): Span[] {
+  const { fromMs, recoveredMs } = fault;
+  return switches
+    .filter((work) => overlap(work, { fromMs, untilMs: recoveredMs }))
+    .map((work) =>
+      withFailover({
+        fromMs: Math.max(work.fromMs, fromMs),
+        untilMs: Math.min(work.untilMs, recoveredMs),
+      }),
+    );
+}
+
+function seenDuring(fault: HostFault, { placements }: Evidence): Placement[] {
+  return placements.filter((placement) => overlap(placement, fault));
+}
