@@ -12,8 +12,8 @@ import { composeFile } from "../cli/stacks/schema/compose-file.js";
 import { apiRoutes } from "../manager/api/api-routes.js";
 import type { Route } from "../manager/api/route.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
-import { FEATURES } from "../manager/features/features.js";
 import { flagParser } from "../node/config/flags.js";
+import { FEATURES } from "../node/features.js";
 import {
   COMPOSE_SECTIONS,
   type Group,
@@ -41,12 +41,12 @@ test.each([
 });
 
 // The command line cannot import the declarations, which are part of the manager.
+// The names are plain strings, so that a removed route does not fail the build that this test needs.
 test("cli/daemon/repeatable-writes.ts is up to date", async () => {
   const lines = [
     "/** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */",
-    'import type { ApiRoute } from "../../shared/api-routes.js";',
     "",
-    "export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([",
+    "export const REPEATABLE_WRITES: ReadonlySet<string> = new Set([",
     ...routesByPath()
       .filter(({ isRepeatable }) => isRepeatable)
       .map(({ name }) => `  "${name}",`),

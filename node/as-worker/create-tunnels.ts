@@ -1,7 +1,6 @@
 /** Creates the tunnels through which managers reach this host's containers, images and disks. */
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Agent } from "../../worker/agent/agent.js";
-import { loadRoutes } from "../../worker/autoscaling/load-routes.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
@@ -27,14 +26,15 @@ interface Parts {
 }
 
 export function createTunnels(
-  { clock, engineSocket, identity, logger }: WorkerOptions,
+  { clock, engineSocket, features, identity, logger }: WorkerOptions,
   { confiner, containerRequests, engine }: HostEngine,
   { agent, clusterImages, disk, guard, isolator, router }: Parts,
 ): TunnelConnector {
   const client = new EngineClient(() => engineSocket, clock);
   const { built, monitor } = disk;
   const images = built && new ImageRequests(client, clusterImages, { built, confiner, logger });
-  const jsonRoutes = loadRoutes({ engine, tasks: () => agent().tasks, router, clock, logger });
+  const context = { engine, tasks: () => agent().tasks, router, clock, logger };
+  const jsonRoutes = new Map(features.flatMap((each) => [...(each.nodeRoutes?.(context) ?? [])]));
   const api = new ContainerApi(
     containerRequests,
     () => reportUsage(engine, monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
