@@ -30,12 +30,17 @@ export interface HostFault extends Span {
   readonly hosts: readonly string[];
   /** What it does to the tasks that have a standby. `restart`: they go on until its end. */
   readonly tasks: "lost" | "shut down" | "restart" | "go on";
+  /** It takes only `skepd`, and the routers of its hosts go on. */
+  readonly stopsSkepd: boolean;
   /** When the first of its nodes was down, if the observer has seen that. */
   readonly downMs: number | undefined;
   readonly recoveredMs: number;
 }
 
-/** A time in which the observer has seen the same current copy of the notes, and the same state of its standby. */
+/**
+ * A time in which the notes may have had this current copy, and this state of its standby. It begins with
+ * the last look that did not see it, because a fault may hide a change from the observer for a long time.
+ */
 export interface Placement extends Span {
   readonly host: string;
   readonly copyId: string;

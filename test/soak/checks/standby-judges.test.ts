@@ -10,10 +10,10 @@ import { flawsOf } from "./takeovers.js";
 import { unexcusedOutages } from "./visitors.js";
 import { mixedMoments } from "./whole-moments.js";
 
-const FAULT_MS = 10 * STANDBY_MS + MAX_AGE_MS;
+const FAULT_MS = 2 * STANDBY_MS + MAX_AGE_MS;
 const TAKEOVER_AT_MS = FAULT_MS + 8_000;
 const FAULT_END_MS = FAULT_MS + 4 * STANDBY_MS;
-const END_MS = FAULT_END_MS + 4 * RECOVERY_MS;
+const END_MS = FAULT_END_MS + STANDBY_MS;
 
 const between = (fromMs: number, untilMs: number) => (atMs: number) =>
   atMs >= fromMs && atMs < untilMs;
@@ -38,6 +38,7 @@ function addFault(evidence: Evidence, changes: Partial<HostFault> = {}) {
   const fault: HostFault = {
     hosts: ["host1"],
     tasks: "lost",
+    stopsSkepd: false,
     downMs: undefined,
     ...span,
     ...changes,
@@ -146,6 +147,19 @@ describe("visitors of the notes", () => {
     [["host2", "host3"], true],
   ])("without the daemons of %j, an outage is excused: %s", (hosts, expected) => {
     expect(isExcused(addFault(withNotes(LONG_MS), { hosts, tasks: "go on" }))).toBe(expected);
+  });
+
+  test.each([
+    ["skepd", FAULT_MS, true],
+    ["skepd", FAULT_MS / 2, false],
+    ["the engine", FAULT_MS, false],
+  ])("without %s, a router may miss a task that began at %i: %s", (daemon, atMs, expected) => {
+    const evidence = withNotes(0, atMs);
+    const stopsSkepd = daemon === "skepd";
+    addFault(evidence, { tasks: "go on", stopsSkepd, downMs: FAULT_MS });
+    const request = { item: "late", sentAtMs: FAULT_END_MS, endedAtMs: FAULT_END_MS };
+    evidence.requests.notes = [...evidence.requests.notes, { ...request, outcome: "502" }];
+    expect(isExcused(evidence)).toBe(expected);
   });
 
   test("wait only seconds for a planned switch, unless a fault hits it", () => {

@@ -1,12 +1,12 @@
 /** A wait for a lost host is excused if there was no standby, so the standby must return after each fault. */
-import { isAcknowledged } from "../../../deploy/demo/shop/orders.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { answerOf, type Evidence, overlap, type Span, without } from "../evidence.js";
+import { type Evidence, overlap, type Span, without } from "../evidence.js";
 import { LOSS_MS, RECOVERY_MS } from "../limits.js";
 import type { Site } from "../site/site.js";
 import { NOTES_VOLUMES } from "../site/stacks.js";
 import { clockOf, secondsOf } from "../timeline.js";
 import type { Check } from "./check.js";
+import { taskChanges } from "./task-changes.js";
 import { excusesFor } from "./visitors.js";
 
 export const standby: Check = {
@@ -46,18 +46,7 @@ export function unexcusedRestarts(evidence: Evidence): string[] {
     ...excusesFor(evidence, "notes").filter(({ extent }) => extent === "all"),
     ...evidence.switches,
   ];
-  const notes = evidence.requests.notes.filter(isAcknowledged);
-  const writers = new Set<string | undefined>();
-  const findings: string[] = [];
-  for (const [index, note] of notes.entries()) {
-    const { writer } = answerOf(note);
-    const former = notes[index - 1];
-    const isNew = !writers.has(writer);
-    writers.add(writer);
-    if (!isNew || former === undefined) continue;
-    const change = { fromMs: former.endedAtMs, untilMs: note.endedAtMs };
-    if (!stops.some((stop) => overlap(stop, change)))
-      findings.push(`the task of the notes was replaced at ${clockOf(change.fromMs)}`);
-  }
-  return findings;
+  return taskChanges(evidence.requests.notes)
+    .filter((change) => !stops.some((stop) => overlap(stop, change)))
+    .map(({ fromMs }) => `the task of the notes was replaced at ${clockOf(fromMs)}`);
 }

@@ -15,6 +15,7 @@ import { FAILOVER_MS, SWITCH_MS } from "../limits.js";
 import { burstsOf, clockOf, describeBurst, secondsOf } from "../timeline.js";
 import type { Check } from "./check.js";
 import { outagesOfNotes } from "./notes-outages.js";
+import { timesOfStaleRouters } from "./task-changes.js";
 
 export const visitors: Check = {
   name: "visitors were refused only while a fault excuses it",
@@ -27,6 +28,7 @@ export function excusesFor(evidence: Evidence, traffic: Traffic): Excuse[] {
   const excuses = [
     ...evidence.excuses.filter((excuse) => excuse.traffic === traffic),
     ...excusing("all", timesWithoutMajority(evidence.absences)),
+    ...excusing("some", timesOfStaleRouters(evidence.requests[traffic], evidence)),
   ];
   if (traffic !== "notes") return excuses;
   return [

@@ -29,6 +29,7 @@ export interface Fault {
   readonly keepsContainers?: true;
   /** By default they go on if the containers do, and are lost otherwise. */
   readonly tasks?: HostFault["tasks"];
+  readonly stopsSkepd?: HostFault["stopsSkepd"];
   /** If it ends within this time, its node must not count as down, and so keeps its tasks. */
   readonly toleratedS?: number;
   /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
@@ -95,8 +96,9 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   span.untilMs = Date.now();
   const { absence: cause = "fault", tasks = fault.keepsContainers ? "go on" : "lost" } = fault;
   for (const name of absent) evidence.absences.push({ ...span, cause, host: name });
+  const effects = { tasks, stopsSkepd: fault.stopsSkepd ?? false, downMs };
   if (absent.length > 0)
-    evidence.hostFaults.push({ ...whole, hosts: absent, tasks, downMs, recoveredMs: span.untilMs });
+    evidence.hostFaults.push({ ...whole, ...effects, hosts: absent, recoveredMs: span.untilMs });
 
   const lengthMs = whole.untilMs - whole.fromMs;
   const isTolerated = lengthMs < (fault.toleratedS ?? 0) * SECOND_MS;

@@ -14,6 +14,7 @@ export function killedDaemon(daemon: DaemonName): StepKind {
       keepsContainers: true,
       // An engine without live restore ends its containers when it starts.
       tasks: daemon === "skepd" ? "go on" : "restart",
+      stopsSkepd: daemon === "skepd",
       toleratedS: daemon === "skepd" ? SKEPD_TOLERATED_S : 0,
       problem: nodeIsDown,
       async begin({ hosts }, host) {

@@ -16,6 +16,7 @@ export const lostQuorum: StepKind = (choices) =>
     absence: "managers",
     refuses: "failover",
     keepsContainers: true,
+    stopsSkepd: true,
     toleratedS: SKEPD_TOLERATED_S,
     async begin({ hosts }, host) {
       await Promise.all(othersThan(host).map((other) => hosts.kill(other, "skepd")));

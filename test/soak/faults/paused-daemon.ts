@@ -10,6 +10,7 @@ export function pausedDaemon(daemon: DaemonName): StepKind {
       title: `${daemon} on HOST is paused`,
       refuses: "failover",
       keepsContainers: true,
+      stopsSkepd: daemon === "skepd",
       // The engine limit is 10 s, and counts from the last answer.
       toleratedS: daemon === "dockerd" ? 6 : 0,
       problem: nodeIsDown,

@@ -120,8 +120,8 @@ export class Observer {
     const last = placements.at(-1);
     if (last?.copyId === copyId && last.standbyHost === standbyHost && last.state === state) return;
     const isNewCopy = placements.every((placement) => placement.copyId !== copyId);
-    const fromMs = Date.now();
-    if (last !== undefined) last.untilMs = fromMs;
+    if (last !== undefined) last.untilMs = Date.now();
+    const fromMs = last === undefined ? Date.now() : this.lookedMs;
     placements.push({ host, copyId, standbyHost, state, fromMs, untilMs: Infinity });
     if (!isNewCopy || Origin?.MomentAt === undefined) return;
     const replacedMs = copies.map(({ ReplacedAt = Origin.At }) => Date.parse(ReplacedAt));
