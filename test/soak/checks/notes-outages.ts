@@ -8,6 +8,7 @@ import {
   withFailover,
 } from "../evidence.js";
 import { STANDBY_MS } from "../limits.js";
+import { taskChanges } from "./task-changes.js";
 
 export function outagesOfNotes(evidence: Evidence): Span[] {
   return evidence.hostFaults.flatMap((fault) => [
@@ -32,9 +33,14 @@ function outagesOfPrimary(fault: HostFault, evidence: Evidence): Span[] {
 }
 
 /** The moments from which the task is lost. One that goes on is fenced only once its node is down. */
-function lossTimes(fault: HostFault, { takeovers }: Evidence): number[] {
+function lossTimes(fault: HostFault, { requests, takeovers }: Evidence): number[] {
   const { downMs, fromMs, tasks, untilMs } = fault;
-  if (tasks === "lost" || tasks === "shut down") return [fromMs];
+  if (tasks === "lost") return [fromMs];
+  if (tasks === "shut down") {
+    // A shutdown waits for its router's drain delay, and the task serves on meanwhile.
+    const stop = taskChanges(requests.notes).findLast((change) => overlap(change, fault));
+    return [Math.max(fromMs, stop?.fromMs ?? fromMs)];
+  }
   const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);
   // The observer misses a node that is down only just before the fault ends.
   if (wasTakenOver) return [downMs ?? untilMs];

@@ -125,6 +125,13 @@ describe("visitors of the notes", () => {
     expect(isExcused(addFault(withNotes(STANDBY_MS + 400)))).toBe(false);
   });
 
+  test("are served soon after a shutdown has stopped their task, however late that is", () => {
+    const shutDown = (outageMs: number) =>
+      addFault(withNotes(outageMs, FAULT_MS + 2 * STANDBY_MS), { tasks: "shut down" });
+    expect(isExcused(shutDown(STANDBY_MS - 400))).toBe(true);
+    expect(isExcused(shutDown(STANDBY_MS + 400))).toBe(false);
+  });
+
   test("wait for a host that had no current standby, or while planned work has another host", () => {
     expect(isExcused(addFault(withNotes(LONG_MS, FAULT_MS, { state: "copying" })))).toBe(true);
     const evidence = addFault(withNotes(LONG_MS));
