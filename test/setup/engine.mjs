@@ -21,7 +21,7 @@ import { enginePaths, isServing, startDockerd, stopDockerd } from "./dockerd.mjs
 import { dropLease, isInUse, isPinned, pin, takeLease, unpin } from "./leases.mjs";
 
 const SYSTEM_SOCKET = "/var/run/docker.sock";
-const DEFAULT_FOLDER = "/var/lib/skep-test-engine";
+export const DEFAULT_FOLDER = "/var/lib/skep-test-engine";
 
 // Bits of CapEff, see capabilities(7): dockerd needs both for mounts and bridges.
 const CAP_NET_ADMIN = 12n;

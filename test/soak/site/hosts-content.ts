@@ -9,15 +9,19 @@ import { childrenOf, processes } from "../../../deploy/provision/processes.mjs";
 import { DEVICE_LINKS } from "../../../worker/engine/core/pooled-options.js";
 import { SHELLS_MAX } from "../../../worker/network/kernel/program-runner.js";
 import { hostInventory } from "../../e2e/cluster/leftovers.js";
+import { DEFAULT_FOLDER as TEST_ENGINE } from "../../setup/engine.mjs";
 import { HOSTS } from "./hosts.js";
 import type { HostsContent } from "./site.js";
 
 const PIPES_OF_SHELL = 3;
 
-/** The engine keeps the mount of its default network namespace from its first use on. */
+/**
+ * The engine keeps the mount of its default network namespace from its first use on.
+ * A host inherits the machine's mounts at each boot, and other tests may have started their engine since.
+ */
 const ADDRESSES_AND_MOUNTS = `
   ip -o -4 address | awk '{ print "address", $4, "on", $2 }'
-  awk '$2 != "/run/docker/netns/default" { print "mount", $2 }' /proc/self/mounts`;
+  awk '$2 != "/run/docker/netns/default" && index($2, "${TEST_ENGINE}/") != 1 { print "mount", $2 }' /proc/self/mounts`;
 
 /** The argument is the data directory of `skepd`. The snapshots are in the pool's file. */
 const POOL_AND_RENEWER = `
