@@ -3,6 +3,7 @@
  * because a replacement usually runs on the node of the task that it replaces.
  */
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import type { TaskTemplate } from "../../../shared/model/assignment.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type ImageRequest, imageRequestOf } from "../../../shared/model/image-request.js";
@@ -39,22 +40,33 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
     .filter((node) => node !== undefined)
     .filter((node) => nodeAvailability(node) === "active" && !node.description?.Disk?.Full)
     .map(({ id }) => id);
-  const request = imageRequestOf({ serviceId, revision, template });
-  const registry = registryOfImage(request.image);
-  const credentials = [serviceId, registry]
-    .map((id) => view.registryCredential(id))
-    .filter((credential) => credential !== undefined);
   return {
-    request: { ...request, auths: authsFor(registry, credentials) },
+    request: requestWithLogins(view, { serviceId, revision, template }),
     nodeIds: new Set(nodeIds),
   };
 }
 
+export function requestWithLogins(
+  view: StoreView,
+  task: Pick<TaskTemplate, "revision" | "serviceId" | "template">,
+): ImageRequest {
+  const request = imageRequestOf(task);
+  const registry = registryOfImage(request.image);
+  const credentials = [task.serviceId, registry]
+    .map((id) => view.registryCredential(id))
+    .filter((credential) => credential !== undefined);
+  return { ...request, auths: authsFor(registry, credentials) };
+}
+
+/** The message to the agent cannot carry a platform or a pull policy. */
+export function canBePrefetched({ ContainerSpec }: TaskSpec): boolean {
+  const { platform, pull = "always" } = containerOptions(ContainerSpec);
+  return platform === undefined && pull === "always";
+}
+
 /** A node gets no login that its own task does not need, and no image that it may not run. */
 function mayPrefetch(old: TaskSpec, next: TaskSpec): boolean {
-  // The message to the agent cannot carry a platform or a pull policy.
-  const { platform, pull = "always" } = containerOptions(next.ContainerSpec);
-  if (platform !== undefined || pull !== "always") return false;
+  if (!canBePrefetched(next)) return false;
   // The pull would move the tag, also for restarts of the old task if the update fails.
   if (old.ContainerSpec?.Image === next.ContainerSpec?.Image) return false;
   return accessOf(old) === accessOf(next);
