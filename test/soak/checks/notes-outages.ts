@@ -18,15 +18,15 @@ export function outagesOfNotes(evidence: Evidence): Span[] {
   ]);
 }
 
+/** The times that Skep's goal gives the standby, if the fault has hit the host of the notes. */
+export function timesForTakeover(fault: HostFault, evidence: Evidence): Span[] {
+  if (hitBy(fault, evidence).length === 0) return [];
+  return lossTimes(fault, evidence).map((fromMs) => ({ fromMs, untilMs: fromMs + STANDBY_MS }));
+}
+
 function outagesOfPrimary(fault: HostFault, evidence: Evidence): Span[] {
-  const hit = seenDuring(fault, evidence).filter(({ host }) => fault.hosts.includes(host));
-  if (hit.length === 0) return [];
-  const outages = lossTimes(fault, evidence).map((fromMs) => ({
-    fromMs,
-    untilMs: fromMs + STANDBY_MS,
-  }));
-  return outages.flatMap((outage) =>
-    couldTakeOver(fault, outage, hit, evidence)
+  return timesForTakeover(fault, evidence).flatMap((outage) =>
+    couldTakeOver(fault, outage, evidence)
       ? [outage]
       : [outage, withFailover({ fromMs: outage.fromMs, untilMs: fault.recoveredMs })],
   );
@@ -48,16 +48,12 @@ function lossTimes(fault: HostFault, { requests, takeovers }: Evidence): number[
 }
 
 /** A takeover needs a quorum of managers, and an active standby with a moment of the current copy. */
-function couldTakeOver(
-  fault: HostFault,
-  outage: Span,
-  hit: readonly Placement[],
-  { absences }: Evidence,
-): boolean {
+function couldTakeOver(fault: HostFault, outage: Span, evidence: Evidence): boolean {
+  const hit = hitBy(fault, evidence);
   const before = hit.find(({ fromMs }) => fromMs <= fault.fromMs);
   if (fault.hosts.length > 1 || before?.state !== "current") return false;
   if (hit.some(({ copyId }) => copyId !== before.copyId)) return false;
-  return !absences.some(
+  return !evidence.absences.some(
     (absence) =>
       absence.cause === "operator" &&
       !fault.hosts.includes(absence.host) &&
@@ -84,6 +80,10 @@ function interruptedSwitches(fault: HostFault, { switches }: Evidence): Span[] {
         untilMs: Math.min(work.untilMs, recoveredMs),
       }),
     );
+}
+
+function hitBy(fault: HostFault, evidence: Evidence): Placement[] {
+  return seenDuring(fault, evidence).filter(({ host }) => fault.hosts.includes(host));
 }
 
 function seenDuring(fault: HostFault, { placements }: Evidence): Placement[] {

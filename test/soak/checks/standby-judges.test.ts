@@ -121,8 +121,16 @@ describe("visitors of the notes", () => {
   const LONG_MS = 3 * STANDBY_MS;
 
   test("are served soon after the loss of their host", () => {
-    expect(isExcused(addFault(withNotes(STANDBY_MS)))).toBe(true);
+    expect(isExcused(addFault(withNotes(STANDBY_MS - 400)))).toBe(true);
     expect(isExcused(addFault(withNotes(STANDBY_MS + 400)))).toBe(false);
+  });
+
+  test("are served too late also if a router holds their requests until then", () => {
+    const evidence = addFault(withNotes(STANDBY_MS + 400));
+    evidence.requests.notes = evidence.requests.notes.filter(({ outcome }) => outcome === "201");
+    expect(unexcusedOutages(evidence, "notes")).toEqual([
+      expect.stringContaining("after the goal"),
+    ]);
   });
 
   test("are served soon after a shutdown has stopped their task, however late that is", () => {
@@ -143,9 +151,8 @@ describe("visitors of the notes", () => {
     const downMs = FAULT_MS + 2_000;
     expect(isExcused(addFault(withNotes(200), { tasks: "go on" }))).toBe(false);
     expect(isExcused(addFault(withNotes(200), { tasks: "go on", downMs }))).toBe(false);
-    expect(isExcused(addFault(withNotes(STANDBY_MS, downMs), { tasks: "go on", downMs }))).toBe(
-      true,
-    );
+    const takenOver = withNotes(STANDBY_MS - 400, downMs);
+    expect(isExcused(addFault(takenOver, { tasks: "go on", downMs }))).toBe(true);
   });
 
   test.each([

@@ -11,10 +11,10 @@ import {
   type Traffic,
   without,
 } from "../evidence.js";
-import { FAILOVER_MS, SWITCH_MS } from "../limits.js";
+import { FAILOVER_MS, STANDBY_MS, SWITCH_MS } from "../limits.js";
 import { burstsOf, clockOf, describeBurst, secondsOf } from "../timeline.js";
 import type { Check } from "./check.js";
-import { outagesOfNotes } from "./notes-outages.js";
+import { outagesOfNotes, timesForTakeover } from "./notes-outages.js";
 import { timesOfStaleRouters } from "./task-changes.js";
 
 export const visitors: Check = {
@@ -61,7 +61,23 @@ export function unexcusedOutages(evidence: Evidence, traffic: Traffic): string[]
       (gap) =>
         `no ${traffic} succeeded for ${secondsOf(gap.untilMs - gap.fromMs)} from ${clockOf(gap.fromMs)}, and the limit is ${secondsOf(limitOf(gap))}`,
     ),
+    ...(traffic === "notes" ? slowTakeovers(evidence, outages) : []),
   ];
+}
+
+/** A router holds requests for some seconds, so a takeover can miss its goal without a late refusal. */
+function slowTakeovers(evidence: Evidence, outages: readonly Span[]): string[] {
+  const goalsMs = evidence.hostFaults
+    .flatMap((fault) => timesForTakeover(fault, evidence))
+    .map(({ untilMs }) => untilMs);
+  return timesWithoutSuccess(evidence.requests.notes)
+    .filter(({ fromMs, untilMs }) => untilMs - fromMs > STANDBY_MS)
+    .flatMap((gap) => outages.reduce((rest, outage) => without(rest, outage), [gap]))
+    .filter(({ fromMs }) => goalsMs.includes(fromMs))
+    .map(
+      ({ fromMs, untilMs }) =>
+        `the notes were served at ${clockOf(untilMs)}, which is ${secondsOf(untilMs - fromMs)} after the goal of a takeover`,
+    );
 }
 
 /**
