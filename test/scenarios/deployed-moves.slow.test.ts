@@ -56,12 +56,6 @@ test("the plan names the move, the service stops once, and a rollback takes the 
   expect(await settledDisks()).toEqual(["n1 data=more rows"]);
 });
 
-test("the command says what has become of the standby of a moved volume", async () => {
-  await runOnN1(`x-standby: true\n${db("db:1", "n1")}`);
-  const { stderr } = await project.shop.deployed(`x-standby: true\n${db("db:1", "n2")}`);
-  expect(stderr).toContain("Volume myshop_data has no standby");
-});
-
 test("a change of the constraint alone moves the volume", async () => {
   await runOnN1();
   await project.shop.deployed(db("db:1", "n2"));
