@@ -4,7 +4,6 @@
  */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
-import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { serviceName } from "../../../../../../shared/model/service.js";
 import { STANDBY_FORMAT } from "../../../../../../shared/model/standby/replication.js";
 import { standbyPolicyOf } from "../../../../../../shared/model/standby/standby-policy.js";
@@ -14,6 +13,7 @@ import { firstStep } from "../../../../../leader/operations/core/step.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { volumesOfSlot } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import { isReadableByManagers } from "../../../../../store/core/manager-formats.js";
 import { servicesOf } from "../../../../../store/core/stack-services.js";

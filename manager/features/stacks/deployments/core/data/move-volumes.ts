@@ -5,10 +5,10 @@
 import type { VolumeMove } from "../../../../../../shared/docker-api/stack-plan.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../../../shared/model/node.js";
-import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { Move } from "../../../../../../shared/records/volume-operation.js";
 import { type ChangeStep, fail, firstStep } from "../../../../../leader/operations/core/step.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import { failureOfMove, runningMove } from "../../../../drain/core/moves.js";
 import { volumeOf } from "../../../../volumes/operations/core/copies.js";

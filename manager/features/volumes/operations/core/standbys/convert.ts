@@ -2,7 +2,6 @@
 import { backOffMs } from "../../../../../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
-import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
@@ -13,6 +12,7 @@ import {
   findVolume,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import { tasksOn } from "../../../../../scheduling/volumes/core/volume-stops.js";
 import type { StoreView } from "../../../../../store/core/view.js";

@@ -7,7 +7,6 @@ import {
 } from "../../../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
-import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import { taskName } from "../../../../../orchestration/explain/core/task-name.js";
 import {
@@ -15,6 +14,7 @@ import {
   findVolume,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { taskMounts } from "../../../../../scheduling/volumes/core/model/mounts.js";
+import { nounOf } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 
 /** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
