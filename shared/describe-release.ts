@@ -19,11 +19,11 @@ export function changesOf(release: Release, previous: Release | undefined): stri
   if (RollbackOf !== undefined) {
     const rollback = `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
     const kept = release.Keeps?.map((name) => shortName(Stack, name));
-    const migrations = release.Migrations?.map((name) => shortName(Stack, name));
+    const migrations = release.Migrations?.map((name) => shortName(Stack, name)) ?? [];
     return [
       rollback,
       kept === undefined ? "" : `, except for ${kept.join(", ")}`,
-      migrations === undefined ? "" : `; migration stays (${migrations.join(", ")})`,
+      migrations.length === 0 ? "" : `; migration stays (${migrations.join(", ")})`,
     ].join("");
   }
   if (Outcome === "running" || IsTooLarge || (previous === undefined && number > 1)) return "";

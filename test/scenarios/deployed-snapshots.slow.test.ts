@@ -208,6 +208,7 @@ describe("a rollback", () => {
     project.onStart.set("once", () => project.write("migrated"));
     await release(file("app:2", keys, job(2)));
     const output = await project.shop.output("rollback -p myshop --restore-data");
+    expect(await project.shop.history()).toContain("3 succeeded rollback to 1");
     expect(output).toContain(
       "remove job myshop_migrate, so that the next deployment runs it again",
     );
