@@ -55,10 +55,11 @@ describeWithEngine("the room of a pool", (socket) => {
   describeIf("on a full disk", NO_POOL, () => {
     test("stops a transfer and a copy while an application can still write", async () => {
       await using host = new PoolHost(socket);
-      const [application, plain] = [await host.create(write("file", 100)), newCopy()];
+      // The pool has 192 MiB free, and stops a writer at 96. Both writers must go on for several measurements beyond that.
+      const [application, plain] = [await host.create(write("file", 150)), newCopy()];
       const stream = await host.streamOf(await host.take(application));
       await host.order({ kind: "create", copy: plain, labels: {} });
-      await host.inside(plain, write("file", 100).replace("/dev/zero", "/dev/urandom"));
+      await host.inside(plain, write("file", 130).replace("/dev/zero", "/dev/urandom"));
       stopGrowth(host);
       await expect(host.receive({ key: "other", id: "s" }, stream)).rejects.toThrow(
         "the transfer was stopped for lack of room",
