@@ -226,6 +226,7 @@ describe("the loss of a primary", () => {
 
   test.each([
     ["a standby that cannot take the services", N2, "cannot run on node n2"],
+    ["a paused standby", N2, "to start it: `skep node update --availability active n2`"],
     ["a paused primary", N1, "node n1 is paused for maintenance"],
   ])("revokes nothing with %s", async (_, node, reason) => {
     const site = await written();

@@ -110,12 +110,18 @@ export function outlookOf(
   const recovery =
     hasDelay || !hasStandby ? tried(() => fromBackups(view, group, moment)) : undefined;
   if (recovery !== undefined) return recovery;
-  const choice =
-    availableAtMs(view, volume, moment) > -Infinity
-      ? [`to start it nevertheless: ${standbyCommand(view, volume)}`]
-      : [];
+  const choice = availableAtMs(view, volume, moment) > -Infinity ? [adviseStart(view, volume)] : [];
   const reason = [...new Set(reasons), ...choice].join("; ");
   return { kind: "waits", reason, isWanted: hasDelay || hasStandby };
+}
+
+/** A revert would start no task on a node that is paused or drained. */
+function adviseStart(view: StoreView, volume: Volume): string {
+  const nodeId = volume.standby?.node?.id;
+  const node = nodeId && view.node(nodeId);
+  if (node && nodeAvailability(node) !== "active")
+    return `to start it: \`skep node update --availability active ${nodeHostname(node)}\``;
+  return `to start it nevertheless: ${standbyCommand(view, volume)}`;
 }
 
 export function intentOf(
