@@ -99,8 +99,7 @@ describe("the undo", () => {
     );
     expect(current()).toContain("n1 data=migrated");
 
-    const { swarm } = project.shop;
-    await runAdvice(stderr, "rollback --restore-data", (line) => swarm.skep(line));
+    await runAdvice(stderr, "rollback --restore-data", (line) => project.shop.swarm.skep(line));
     expect([current()[0], kept()]).toEqual(["n1 data=rows", ["n1 data.kept=migrated"]]);
   });
 
