@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { LEASE_END_MS } from "../../../shared/standby/lease-grantor.js";
 import { replication, type RoundsHost, RoundsWorld } from "../../../test/standbys/rounds-world.js";
 
 const NEVER = new AbortController().signal;
@@ -359,18 +360,27 @@ test("a host that shuts down sends what was written until its fence closed, in b
   await clock.advance(3_000);
   let hasEnded = false;
   void a.rounds.beforeShutdown().then(() => (hasEnded = true));
-  await clock.advance(5_000);
+  await clock.advance(10_000);
   expect(hasEnded).toBe(true);
 });
 
-test("a host that shuts down completes its last round although its fence does not close", async () => {
+test("the last round of a shutdown has what was written while the fence was slow to close", async () => {
+  const { a, b, clock } = await twoHosts();
+  a.onFenceClosed = async () => {
+    await clock.sleep(4_500, NEVER);
+    a.write("db", "2");
+  };
+  const received = a.rounds.beforeShutdown().then(() => b.received["db"]);
+  await clock.advance(5_000);
+  expect(await received).toBe("12");
+});
+
+test("if the fence does not close, the last round of a shutdown follows the end of the leases", async () => {
   const { a, b, clock } = await twoHosts();
   a.onFenceClosed = () => new Promise(() => undefined);
-  const shutdown = a.rounds.beforeShutdown();
-  await clock.advance(1_900);
+  const received = a.rounds.beforeShutdown().then(() => b.received["db"]);
+  await clock.advance(LEASE_END_MS);
   a.write("db", "2");
-  let receivedAtEnd: string | undefined;
-  void shutdown.then(() => (receivedAtEnd = b.received["db"]));
-  await clock.advance(200);
-  expect(receivedAtEnd).toBe("12");
+  await clock.advance(2_000);
+  expect(await received).toBe("12");
 });

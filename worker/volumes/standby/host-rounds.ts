@@ -20,6 +20,7 @@ import type { StandbyFigures } from "../../../shared/model/standby/standby-figur
 import type { ReplicationOrder, RoundOrder } from "../../../shared/model/standby/standby-orders.js";
 import type { CopyProgress } from "../../../shared/model/volumes/volume-orders.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { LEASE_END_MS } from "../../../shared/standby/lease-grantor.js";
 import type { AssignedPool } from "../assigned-pool.js";
 import type { Fence } from "../fence/fence.js";
 import type { Snapshots } from "../pool/snapshots.js";
@@ -36,10 +37,10 @@ import { takeOver, type TakeOverParts } from "./take-over.js";
 const CHECK_PERIOD_MS = 2 * SECOND_MS;
 /** After a crash of `skepd`, an idle standby looks older by up to this time. */
 const FLUSH_PERIOD_MS = 10 * SECOND_MS;
-/** Visitors wait meanwhile, and a round that is under way must end first. */
-const SHUTDOWN_LIMIT_MS = 5 * SECOND_MS;
-/** The replacement of a silent renewer could leave the last round no time. */
-const CLOSE_LIMIT_MS = 2 * SECOND_MS;
+/** A silent renewer cannot close the fence, but its leases have ended after this time. */
+const CLOSE_LIMIT_MS = LEASE_END_MS + SECOND_MS;
+/** systemd kills a daemon that has not stopped after 90 s, and its router may have waited for a minute. */
+const LAST_ROUND_LIMIT_MS = 15 * SECOND_MS;
 /** The engine may start later than this daemon. */
 const LIST_RETRY = { firstMs: SECOND_MS, limitMs: 5 * MINUTE_MS };
 
@@ -167,22 +168,23 @@ export class HostRounds {
   }
 
   /**
-   * Cuts off the tasks of a host that shuts down, and then sends their last writes to the standbys. It never fails,
-   * and takes a few seconds at most. Only while `run` is active.
+   * Cuts off the tasks of a host that shuts down, and then sends their last writes to the standbys. It never fails.
+   * Only while `run` is active.
    */
   async beforeShutdown(): Promise<void> {
     const { clock, fence, logger, nodeId } = this.#options;
     if (!this.#replications.some(({ primaryId }) => primaryId === nodeId)) return;
     const context = { clock, signal: this.#stopping.signal };
-    await within(context, SHUTDOWN_LIMIT_MS, "the last round", async ({ signal }) => {
-      await within({ clock, signal }, CLOSE_LIMIT_MS, "closing the fence", (limited) =>
-        abortable(fence.close(), limited.signal),
-      ).catch((error: unknown) =>
-        logger.warn({ error }, "cannot cut off the tasks before their last round"),
-      );
-      for (const error of await this.#senders.roundToStandbys(signal))
-        logger.warn({ error }, "a standby lacks the last writes of this host");
-    });
+    await within(context, CLOSE_LIMIT_MS, "closing the fence", ({ signal }) =>
+      abortable(fence.close(), signal),
+    ).catch((error: unknown) =>
+      logger.warn({ error }, "cannot cut off the tasks before their last round"),
+    );
+    const errors = await within(context, LAST_ROUND_LIMIT_MS, "the last round", ({ signal }) =>
+      this.#senders.roundToStandbys(signal),
+    );
+    for (const error of errors)
+      logger.warn({ error }, "a standby lacks the last writes of this host");
   }
 
   get #replications(): readonly Replication[] {

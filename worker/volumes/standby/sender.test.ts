@@ -51,6 +51,15 @@ test("the last round of a shutdown does not wait for that rest", async () => {
   expect(b.received["db"]).toBe("12");
 });
 
+test("a shutdown waits for a slow last round", async () => {
+  const { a, b, clock } = await withFreezes(100, "succeeds");
+  a.pool.beforeFreeze = (signal) => clock.sleep(6_000, signal);
+  a.write("db", "2");
+  const received = a.rounds.beforeShutdown().then(() => b.received["db"]);
+  await clock.advance(15_000);
+  expect(await received).toBe("12");
+});
+
 test("rounds that keep failing freeze the tasks less often", async () => {
   const { clock, starts } = await withFreezes(0, "fails");
   await clock.advance(MINUTE_MS);
