@@ -18,6 +18,7 @@ import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import { secretsToMask } from "../../shared/secrets-to-mask.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
 import type { LogKeeper } from "../logs/log-keeper.js";
@@ -290,7 +291,8 @@ export class TaskRunner {
 
   #masked(message: string): string {
     const spec = this.#assignment?.template?.template.ContainerSpec;
-    return maskVariables(message, variablesToMask(spec));
+    const secrets = secretsToMask(this.#assignment?.dependencies?.secrets);
+    return maskVariables(message, [...secrets, ...variablesToMask(spec)]);
   }
 
   /**

@@ -1,11 +1,14 @@
 import { describe, expect, test } from "vitest";
 
 import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
-import type { ServiceId, TaskId } from "../../shared/model/ids.js";
-import type { PlaceholderValues } from "../../shared/template/core/placeholders.js";
+import type { ClusterId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
+import {
+  fillEnvironment,
+  type PlaceholderValues,
+} from "../../shared/template/core/placeholders.js";
 import { sampleConfig, sampleSecret } from "../../test/store/samples.js";
 import type { TaskRun } from "./engine.js";
-import { taskFiles } from "./task-files.js";
+import { taskFiles, taskValues } from "./task-files.js";
 
 const VALUES: PlaceholderValues = {
   Service: { ID: "s1", Name: "web", Labels: {} },
@@ -56,6 +59,36 @@ function expanded(kind: "secret" | "config", text: string): string {
   const tested = taskFiles(runWith(kind, text), VALUES).find(({ label }) => /tested/.test(label));
   return Buffer.from(tested?.data ?? []).toString();
 }
+
+describe("a secret in a variable", () => {
+  const identity = { clusterId: "c1" as ClusterId, nodeId: "n1" as NodeId, hostname: "host-a" };
+  const filled = (value: string, data: string): string =>
+    fillEnvironment(`A=${value}`, taskValues(runWith("secret", data), identity, {}));
+
+  test.each([
+    ['{{secret "tested"}}', " two\nlines \r\n\n", " two\nlines "],
+    ['db://u:{{secret "tested" | urlquery}}@db', "p@s/s\n", "db://u:p%40s%2Fs@db"],
+    ['{{secret "tested"}}', '{{secret "password"}}-{{.Task.Slot}}', "hunter2-3"],
+  ])("%s with %j", (value, data, result) => {
+    expect(filled(value, data)).toBe(`A=${result}`);
+  });
+
+  test.each([
+    ['{{secret "password"}}{{secret "binary"}}', 'secret "binary" is not text in UTF-8'],
+    ['{{secret "tested"}}', 'secret "tested" contains a NUL byte'],
+    ['{{secret (secret "password")}}', "the reason may contain a secret and is not shown"],
+    ['{{eq (secret "password") 1}}', "the reason may contain a secret and is not shown"],
+  ])("%s is refused without its value", (value, reason) => {
+    expect(() => filled(value, "a\0b")).toThrow(
+      `failed to expand template in the variable A: ${reason}`,
+    );
+  });
+
+  test("reaches a config that reads the variable", () => {
+    const run = runWith("config", '{{env "URL"}}', { Env: ['URL=u:{{secret "password"}}@db'] });
+    expect(Buffer.from(taskFiles(run, VALUES).at(-1)?.data ?? []).toString()).toBe("u:hunter2@db");
+  });
+});
 
 describe("a template in a config", () => {
   test.each([

@@ -3,14 +3,21 @@
  * No message contains a secret: messages are stored, logged and shown.
  */
 import type { ContainerSpec, FileTarget } from "../../shared/docker-api/container-spec.js";
+import type { Platform } from "../../shared/docker-api/platform.js";
 import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskDependencies } from "../../shared/model/assignment.js";
 import type { Config, Secret } from "../../shared/model/secret.js";
 import { TemplateBudget } from "../../shared/template/core/budget.js";
 import type { TemplateFunction } from "../../shared/template/core/functions.js";
-import { expandTemplate, type PlaceholderValues } from "../../shared/template/core/placeholders.js";
+import {
+  expandTemplate,
+  type PlaceholderValues,
+  placeholderValues,
+  WITHHELD_REASON,
+  withoutFinalLineBreaks,
+} from "../../shared/template/core/placeholders.js";
 import { TemplateError } from "../../shared/template/core/syntax.js";
-import type { TaskRun } from "./engine.js";
+import type { EngineIdentity, TaskRun } from "./engine.js";
 
 export interface TaskFile {
   readonly kind: FileKind;
@@ -57,6 +64,25 @@ export function taskFiles(
       data: contentsOf(file, stored, container.Env ?? [], values),
     };
   });
+}
+
+/** The values of the task's placeholders. A variable reads a secret as the task finds it in its file. */
+export function taskValues(
+  run: TaskRun,
+  identity: EngineIdentity,
+  platform: Platform,
+): PlaceholderValues {
+  const values = placeholderValues(run, identity, platform);
+  const container = run.template.template.ContainerSpec ?? {};
+  const readSecret = (target: unknown): string => {
+    const stored = storedFiles(container, run.dependencies);
+    const file = findFile("secret", target, stored);
+    const text = decoded(file.label, contentsOf(file, stored, container.Env ?? [], values));
+    // The engine would refuse the variable, and quote its value.
+    if (text.includes("\0")) throw new TemplateError(`${file.label} contains a NUL byte`);
+    return text;
+  };
+  return { ...values, readSecret };
 }
 
 /** A config without a file is read by the engine itself, from the spec's privileges. */
@@ -115,26 +141,27 @@ function contentsOf(
   }
   const budget = new TemplateBudget();
   let isSensitive = file.kind === "secret";
+  const secret = ([target]: readonly unknown[]): string => {
+    const text = textOf(findFile("secret", target, all));
+    isSensitive = true;
+    return text;
+  };
   const functions: Record<string, TemplateFunction> = {
     // As in Docker, the first entry counts, with its placeholders expanded.
     env: ([name]) => {
       const start = `${String(name)}=`;
       const value = env.find((entry) => entry.startsWith(start))?.slice(start.length) ?? "";
-      return value.includes("{{") ? expandTemplate(value, values, {}, budget) : value;
+      if (!value.includes("{{")) return value;
+      const inVariable: TemplateFunction = (args) => withoutFinalLineBreaks(secret(args));
+      return expandTemplate(value, values, { secret: inVariable }, budget);
     },
-    secret: ([target]) => {
-      const text = storedText("secret", target, all);
-      isSensitive = true;
-      return text;
-    },
-    config: ([target]) => storedText("config", target, all),
+    secret,
+    config: ([target]) => textOf(findFile("config", target, all)),
   };
   try {
     return Buffer.from(expandTemplate(textOf(file), values, functions, budget));
   } catch (cause) {
-    const reason = isSensitive
-      ? "the reason may contain a secret and is not shown"
-      : reasonOf(cause);
+    const reason = isSensitive ? WITHHELD_REASON : reasonOf(cause);
     throw new TaskRefusedError(`failed to expand the template of ${label}: ${reason}`);
   }
 }
@@ -147,18 +174,22 @@ function reasonOf(cause: unknown): string {
   throw cause;
 }
 
-/** What a template reads from another file: its data as stored, so that nothing is recursive. */
-function storedText(kind: FileKind, target: unknown, all: readonly StoredFile[]): string {
+function findFile(kind: FileKind, target: unknown, all: readonly StoredFile[]): StoredFile {
   const found = all.find((file) => file.kind === kind && file.target.Name === target);
-  if (found !== undefined) return textOf(found);
+  if (found !== undefined) return found;
   throw new TemplateError(`${kind} target ${String(target)} not found`);
 }
 
-/** @throws TemplateError for other data, which an expansion would damage */
+/** A template reads another file as it is stored, so that nothing is recursive. */
 function textOf({ label, object }: StoredFile): string {
+  return decoded(label, Buffer.from(object.data, "base64"));
+}
+
+/** @throws TemplateError for data that is not text, which an expansion would damage */
+function decoded(label: string, data: Uint8Array): string {
   try {
     const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-    return decoder.decode(Buffer.from(object.data, "base64"));
+    return decoder.decode(data);
   } catch {
     throw new TemplateError(`${label} is not text in UTF-8`);
   }

@@ -14,6 +14,7 @@ import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js"
 import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
 import { standbyPolicyOf, standbySources } from "../../../shared/model/standby/standby-policy.js";
 import { SETTINGS } from "../../../shared/settings/core/settings.js";
+import { secretVariables } from "../../../shared/template/core/secret-variables.js";
 import { loadProject } from "../../stacks/project.js";
 import { requestedImage } from "../../stacks/specs/image-name.js";
 import { scopedName } from "../../stacks/specs/stack-names.js";
@@ -71,6 +72,7 @@ function unapplied(spec: ServiceSpec): string[] {
     ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
     ...(hasReadinessSettings(TaskTemplate ?? {}) ? ["readiness check"] : []),
     ...(hasPrimaryCheck(TaskTemplate) ? ["primary check"] : []),
+    ...secretVariables(TaskTemplate?.ContainerSpec).map((name) => `secret in the variable ${name}`),
     ...others,
     ...[...backupSettingsOf(Labels).keys()].map((volume) => `backups of ${volume}`),
     ...standbySources(Labels)

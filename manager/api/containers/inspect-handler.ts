@@ -12,7 +12,12 @@ import type { ApiHost } from "../api-host.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { translateList } from "./container-list.js";
 import type { Fields } from "./core/container-request.js";
-import { containerFor, imageForViewer } from "./core/hide-environment.js";
+import {
+  containerFor,
+  imageForViewer,
+  mayHaveSecrets,
+  withoutSecrets,
+} from "./core/hide-environment.js";
 import { mayNeedRewriting, showContainer } from "./core/show-container.js";
 import type { EngineNetworks } from "./engine-networks.js";
 
@@ -55,11 +60,13 @@ export class InspectHandler {
   async #readForRole(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
     const answer = await this.#passThrough.send(request, target, "");
     const { role } = clientOf(request);
-    if (answer.status !== 200 || role === "admin" || LIST.test(target.path)) return answer;
-    const inspected = JSON.parse(answer.body.toString("utf8")) as Fields;
+    if (answer.status !== 200 || LIST.test(target.path)) return answer;
+    if (role === "admin" && !mayHaveSecrets(answer.body)) return answer;
+    const inspected = withoutSecrets(JSON.parse(answer.body.toString("utf8")) as Fields);
+    if (role === "admin") return withBody(answer, inspected);
     if (CONTAINER.test(target.path))
       return withBody(answer, containerFor(role, inspected, this.#host.manager().store.committed));
-    return role === "viewer" ? withBody(answer, imageForViewer(inspected)) : answer;
+    return withBody(answer, role === "viewer" ? imageForViewer(inspected) : inspected);
   }
 
   async #filteredList(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {

@@ -224,6 +224,12 @@ describe("an invalid service spec", () => {
       `${INVALID}ContainerSpec: failed to expand template in the variable Q: no field "env" (there are: Service, Node, Task)`,
     ],
     [
+      "a variable with a secret that the service lacks",
+      withContainer({ Env: ['A={{secret "key"}}'] }),
+      400,
+      `${INVALID}ContainerSpec: failed to expand template in the variable A: the service has no secret with the target "key": add it to the service's secrets`,
+    ],
+    [
       "an unclosed placeholder in a mount",
       withContainer({ Mounts: [{ ...mount("/data"), Source: "v-{{.Task.Slot" }] }),
       400,

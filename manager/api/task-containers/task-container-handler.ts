@@ -31,7 +31,11 @@ import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import type { Fields } from "../containers/core/container-request.js";
-import { containerFor } from "../containers/core/hide-environment.js";
+import {
+  containerFor,
+  mayHaveSecrets,
+  withoutSecrets,
+} from "../containers/core/hide-environment.js";
 import { mayNeedRewriting, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
@@ -206,7 +210,8 @@ export class TaskContainerHandler {
     const answer = await proxy.send(request, target, "");
     const named = task?.id.startsWith(route.id) === true ? task : undefined;
     const { role } = clientOf(request);
-    const isUnchanged = role === "admin" && named === undefined && !mayNeedRewriting(answer.body);
+    const isPlain = !mayNeedRewriting(answer.body) && !mayHaveSecrets(answer.body);
+    const isUnchanged = role === "admin" && named === undefined && isPlain;
     if (answer.status !== 200 || isUnchanged) return answer;
     const view = manager.store.committed;
     const names = new Map<string, { readonly id: string; readonly name: string }>();
@@ -215,7 +220,7 @@ export class TaskContainerHandler {
       if (network !== undefined)
         names.set(engineName, { id: network.id, name: networkName(network.spec) });
     }
-    const container = showContainer(containerFor(role, parse(answer), view), names);
+    const container = showContainer(containerFor(role, withoutSecrets(parse(answer)), view), names);
     if (named === undefined) return withBody(answer, container);
     // For these fields the CLI applies a template to the JSON, where a missing one is an error.
     const ofTask = withZeroValues(TaskSchema, showTask(view, named)) as Fields;

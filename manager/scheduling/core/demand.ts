@@ -28,9 +28,11 @@ import {
 import type { Revision } from "../../../shared/model/revision.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { parseStoreReference } from "../../../shared/model/stored-image.js";
+import { secretVariables } from "../../../shared/template/core/secret-variables.js";
 
 export type Feature =
   | "secrets"
+  | "secrets in variables"
   | "configs"
   | "encrypted networks"
   | "images of the cluster"
@@ -128,6 +130,7 @@ function requiredFeatures(revision: Revision, encrypted: readonly Network[]): re
   const features: Feature[] = [];
   if (parseStoreReference(Image) !== undefined) features.push("images of the cluster");
   if (Secrets.length > 0) features.push("secrets");
+  if (secretVariables(container).length > 0) features.push("secrets in variables");
   if (Configs.length > 0) features.push("configs");
   if (isOneOff(container)) features.push("one-off tasks");
   if (isOnNetwork(revision, encrypted)) features.push("encrypted networks");

@@ -94,6 +94,13 @@ describe("the node itself", () => {
     expect(rejections({}, template)).toEqual(["platform: is linux/x86_64, not linux/arm64"]);
   });
 
+  test("its release, for a secret in a variable", () => {
+    const template = { ContainerSpec: { Env: ['A={{secret "key"}}'] } };
+    expect(rejections({ release: { Version: "0.5.0", StateFormat: 10 } }, template)).toEqual([
+      "release: runs a release of Skep without secrets in variables (0.5.0): update it",
+    ]);
+  });
+
   test.each([
     [undefined, ["release: runs a release of Skep without secrets (the first one): update it"]],
     [

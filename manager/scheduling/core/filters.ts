@@ -18,6 +18,7 @@ import { matchesPlatform } from "../../../shared/model/platform.js";
 import { ADDRESS_JOB_FORMAT } from "../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../shared/model/stored-image.js";
 import { canReachNetwork } from "../../../shared/model/volumes/host-directories.js";
+import { SECRET_VARIABLES_FORMAT } from "../../../shared/template/core/secret-variables.js";
 import { reportsVolume } from "../volumes/core/volume-demands.js";
 import type { Demand, Feature } from "./demand.js";
 import {
@@ -79,6 +80,7 @@ const platform: Filter = {
 /** The first format of the state that has each feature. */
 const FEATURE_FORMATS: Readonly<Record<Feature, number>> = {
   secrets: 2,
+  "secrets in variables": SECRET_VARIABLES_FORMAT,
   configs: 2,
   "encrypted networks": 2,
   "images of the cluster": IMAGES_FORMAT,

@@ -8,6 +8,7 @@ export const AGENT_MARKS = {
     "skep.attachment.id",
     "skep.cluster.id",
     "skep.node.id",
+    "skep.secret-variables",
     "skep.task.id",
     "skep.volume.node",
     "skep.volume.pool",

@@ -3,6 +3,7 @@
  * templates with the fields of service, node and task.
  */
 import type { Platform } from "../../docker-api/platform.js";
+import type { ServiceSpec } from "../../docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../errors/cluster-error.js";
 import type { TaskTemplate } from "../../model/assignment.js";
 import type { NodeId, ServiceId, TaskId } from "../../model/ids.js";
@@ -28,10 +29,17 @@ export interface PlaceholderValues {
   readonly Task: { readonly ID: string; readonly Name: string; readonly Slot: string };
   /** All placeholders of the task share this budget. By default, each has its own. */
   readonly budget?: TemplateBudget;
+  /**
+   * Returns the text of the task's secret with this target. Only variables can use it.
+   * @throws TemplateError
+   */
+  readonly readSecret?: (target: unknown) => string;
 }
 
 /** The budget is small, because placeholders are expanded again for each task, and their results are parts of names. */
 const PLACEHOLDER_CHARACTERS_MAX = 4 * 1024 * 1024;
+
+export const WITHHELD_REASON = "the reason may contain a secret and is not shown";
 
 /** The task whose values are used; `slot` is 0 for a service with one task per node. */
 export interface PlaceholderTask {
@@ -56,6 +64,28 @@ export function placeholderValues(
     Task: { ID: taskId, Name: `${serviceName}.${slotOrNode}.${taskId}`, Slot: slotOrNode },
     budget: new TemplateBudget(PLACEHOLDER_CHARACTERS_MAX),
   };
+}
+
+/** Sample ids are as long as real ones, because templates may take parts of them. */
+const SAMPLE_ID = "0".repeat(25);
+const SAMPLE_HOSTNAME = "h".repeat(63);
+const SAMPLE_SECRET = "s".repeat(64);
+
+/** The values of an imaginary task of the service. */
+export function sampleValues(spec: ServiceSpec): PlaceholderValues {
+  const { Name: serviceName = "", Labels: serviceLabels = {}, Mode: mode = {} } = spec;
+  const isGlobal = mode.Global !== undefined || mode.GlobalJob !== undefined;
+  const values = placeholderValues(
+    {
+      taskId: SAMPLE_ID as TaskId,
+      serviceId: SAMPLE_ID as ServiceId,
+      slot: isGlobal ? 0 : 1,
+      template: { serviceName, serviceLabels },
+    },
+    { nodeId: SAMPLE_ID as NodeId, hostname: SAMPLE_HOSTNAME },
+    { OS: "linux", Architecture: "x86_64" },
+  );
+  return { ...values, readSecret: () => SAMPLE_SECRET };
 }
 
 /** In placeholders, Docker adds only `join` to Go's functions. This `join` takes the separator first. */
@@ -113,11 +143,36 @@ export function fillPlaceholders(
   }
 }
 
-/** Expands the value of `NAME=value`, never the name. */
+/**
+ * Expands the value of `NAME=value`, never the name.
+ * @throws InvalidArgumentError
+ */
 export function fillEnvironment(entry: string, values: PlaceholderValues): string {
   const split = entry.indexOf("=");
   if (split < 0) return entry;
   const name = entry.slice(0, split);
-  // A password may contain `{{` by chance.
-  return `${name}=${fillPlaceholders(entry.slice(split + 1), values, `in the variable ${name}`)}`;
+  const value = entry.slice(split + 1);
+  if (!value.includes("{{")) return entry;
+  const { readSecret } = values;
+  const read = { hasSecret: false };
+  const secret: TemplateFunction = ([target]) => {
+    // An error of `readSecret` quotes only the target, which is no secret if the spec has it.
+    if (value.includes(JSON.stringify(target))) read.hasSecret = false;
+    const text = readSecret?.(target) ?? "";
+    read.hasSecret = true;
+    return withoutFinalLineBreaks(text);
+  };
+  try {
+    return `${name}=${expandTemplate(value, values, readSecret && { secret }, values.budget)}`;
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    // The message does not quote the value, because a password may contain `{{` by chance.
+    const reason = read.hasSecret ? WITHHELD_REASON : error.reason;
+    throw new InvalidArgumentError(`failed to expand template in the variable ${name}: ${reason}`);
+  }
+}
+
+/** A variable gets a secret as `$(cat file)` does, because most tools end a password's file with a line break. */
+export function withoutFinalLineBreaks(secret: string): string {
+  return secret.replace(/(?<![\r\n])[\r\n]+$/, "");
 }

@@ -40,6 +40,16 @@ export function tokenizeTemplate(source: string): Piece[] {
   return pieces.filter((piece) => piece.kind === "action" || piece.text !== "");
 }
 
+/** The tokens of all actions. A text that cannot be split into actions has none. */
+export function tokensIn(source: string): Token[] {
+  try {
+    return tokenizeTemplate(source).flatMap((piece) => (piece.kind === "text" ? [] : piece.tokens));
+  } catch (error) {
+    if (error instanceof TemplateError) return [];
+    throw error;
+  }
+}
+
 interface RawAction {
   readonly body: string;
   readonly length: number;

@@ -27,6 +27,10 @@ import {
   fillPlaceholders,
   type PlaceholderValues,
 } from "../../../shared/template/core/placeholders.js";
+import {
+  SECRET_VARIABLES_LABEL,
+  secretVariables,
+} from "../../../shared/template/core/secret-variables.js";
 import { genericEnvironment } from "../core/generic-environment.js";
 import type { Confinement } from "./confiner.js";
 import type { FileMount } from "./file-mounts.js";
@@ -83,7 +87,9 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
     Dir: { WorkingDir: container.Dir },
     User: { User: container.User },
     Hostname: { Hostname: fillPlaceholders(container.Hostname ?? "", values) || undefined },
-    Labels: { Labels: { ...container.Labels, ...input.labels } },
+    Labels: {
+      Labels: { ...container.Labels, ...secretVariablesLabel(container), ...input.labels },
+    },
     TTY: { Tty: container.TTY },
     // The end of a client's input reaches the program only with `StdinOnce`.
     OpenStdin: { OpenStdin: container.OpenStdin, StdinOnce: isOneOff(container) || undefined },
@@ -108,6 +114,12 @@ function environment(
 ): readonly string[] | undefined {
   const filled = env?.map((entry) => fillEnvironment(entry, values));
   return generics.length === 0 ? filled : [...(filled ?? []), ...genericEnvironment(generics)];
+}
+
+/** The API hides these variables in an inspection. A worker does so too, although it has no state of the cluster. */
+function secretVariablesLabel(container: ContainerSpec): Record<string, string> {
+  const names = secretVariables(container);
+  return names.length === 0 ? {} : { [SECRET_VARIABLES_LABEL]: names.join("=") };
 }
 
 function hostConfig(

@@ -21,7 +21,7 @@ import { tracksAnonymousVolumes } from "../../../shared/model/volumes/anonymous-
 import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
+import { fillPlaceholders } from "../../../shared/template/core/placeholders.js";
 import type { ApiSocket } from "../../api-socket/api-socket.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
 import type { ClusterImages } from "../../images/cluster-images.js";
@@ -42,6 +42,7 @@ import type {
   UsageSource,
 } from "../engine.js";
 import type { Owner } from "../memory-files.js";
+import { taskValues } from "../task-files.js";
 import { AttachedContainers } from "./attached-containers.js";
 import type { Confiner } from "./confiner.js";
 import { confirmExit } from "./confirm-exit.js";
@@ -191,7 +192,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     requireApi(spec, api);
     requireOptions(spec, this.#description);
     const { ContainerOptions, Platform = {} } = this.#description;
-    const values = placeholderValues(run, this.#identity, Platform);
+    const values = taskValues(run, this.#identity, Platform);
     const name = values.Task.Name;
     const labels = taskLabels(run, this.#identity, name);
     const networks = await this.#prepareNetworks(run, signal);

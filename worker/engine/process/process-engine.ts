@@ -16,7 +16,6 @@ import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { placeholderValues } from "../../../shared/template/core/placeholders.js";
 import { describeNetwork, unavailable } from "../../network/core/network-capability.js";
 import { isAlive, type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
 import { genericEnvironment } from "../core/generic-environment.js";
@@ -34,6 +33,7 @@ import type {
   UsageSource,
 } from "../engine.js";
 import { MemoryFiles } from "../memory-files.js";
+import { taskValues } from "../task-files.js";
 import { planLaunch } from "./core/launch-plan.js";
 import { readGroupUsage } from "./group-usage.js";
 import { refuseOnHostError, retryOnHostError } from "./host-errors.js";
@@ -41,7 +41,7 @@ import { readOutputLog } from "./output-log.js";
 import { processProber } from "./process-prober.js";
 import { listTaskFolders, TaskFolder, WORK_DIR } from "./task-folder.js";
 import { truncateOutput } from "./task-output.js";
-import { writeTaskFiles } from "./task-variables.js";
+import { readEnvironment, writeTaskFiles } from "./task-variables.js";
 import { resolveUser } from "./user.js";
 import { spawnWrapper } from "./wrapper.js";
 
@@ -198,12 +198,11 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
         throw new TaskRefusedError(`Invalid signal: ${stopSignal}`);
       }
       const { Platform } = await this.describe();
-      const values = placeholderValues(run, this.#identity, Platform ?? {});
+      const values = taskValues(run, this.#identity, Platform ?? {});
       const planned = planLaunch(withGenerics(spec, run), values);
       const owner = planned.user === undefined ? undefined : await resolveUser(planned.user);
-      const variables = await writeTaskFiles(this.#files, run, values, owner);
-      const plan = { ...planned, env: { ...planned.env, ...variables } };
-      await this.#folder(run.taskId).create({ plan, ...(owner === undefined ? {} : { owner }) });
+      const task = { plan: planned, ...(owner && { owner }) };
+      await this.#folder(run.taskId).create(await writeTaskFiles(this.#files, run, values, task));
     }
     return this.observe(run.taskId);
   }
@@ -213,12 +212,14 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     const task = await folder.readTask();
     if (task === undefined) throw new TaskRefusedError(`task ${taskId} has not been prepared`);
     if ((await folder.readIdentity()) !== undefined) return this.observe(taskId);
+    const env = await readEnvironment(task);
+    if (env === undefined) throw new TaskRefusedError("its secrets are no longer in memory");
     const output = await folder.openOutput();
     try {
       const child = spawnWrapper({
         folder: folder.path,
         argv: task.plan.argv,
-        env: task.plan.env,
+        env,
         dir: task.plan.dir ?? WORK_DIR,
         outputFd: output.fd,
         ...(task.owner === undefined ? {} : { owner: task.owner }),

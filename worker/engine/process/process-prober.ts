@@ -13,6 +13,7 @@ import {
 import type { Prober } from "../engine.js";
 import { HOST_ADDRESS, probePort } from "../port-probe.js";
 import { type TaskFolder, WORK_DIR } from "./task-folder.js";
+import { readEnvironment } from "./task-variables.js";
 import { RESET_OOM_SCORE } from "./wrapper.js";
 
 /** The task's user may have no access to the folders above its own. */
@@ -23,8 +24,10 @@ export function processProber(folder: TaskFolder, clock: Clock, mask: Mask): Pro
     if (probe.kind !== "command")
       return await probePort(probe, { address: HOST_ADDRESS, clock, timeoutMs }, signal);
     const task = await folder.readTask();
-    if (task === undefined) return { reason: "command", detail: "its directory is gone" };
-    const { dir = WORK_DIR, env } = task.plan;
+    const env = task && (await readEnvironment(task));
+    if (task === undefined || env === undefined)
+      return { reason: "command", detail: "its directory is gone" };
+    const { dir = WORK_DIR } = task.plan;
     const child = spawn("/bin/sh", ["-c", IN_DIRECTORY, dir, ...probe.command], {
       cwd: folder.path,
       env,

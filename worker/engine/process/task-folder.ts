@@ -20,6 +20,8 @@ import type { LaunchPlan } from "./core/launch-plan.js";
 export interface StoredTask {
   readonly plan: LaunchPlan;
   readonly owner?: Owner;
+  /** The file in memory that has the variables with secrets, which the plan lacks. */
+  readonly secretVariablesPath?: string;
 }
 
 /** Default working directory of a task. */

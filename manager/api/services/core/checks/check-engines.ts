@@ -25,6 +25,10 @@ import { matchesPlatform, platformsOf } from "../../../../../shared/model/platfo
 import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../../shared/model/primary.js";
 import { hasReadinessSettings, READINESS_FORMAT } from "../../../../../shared/model/readiness.js";
 import { CONTAINER } from "../../../../../shared/settings/core/compose-keys.js";
+import {
+  SECRET_VARIABLES_FORMAT,
+  secretVariables,
+} from "../../../../../shared/template/core/secret-variables.js";
 import { checkReadableByManagers } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
@@ -41,6 +45,8 @@ export function checkEngines(view: StoreView, template: TaskSpec, current: TaskS
     checkReadableByManagers(view, READINESS_FORMAT);
   if (hasPrimaryCheck(template) && !hasPrimaryCheck(current))
     checkReadableByManagers(view, PRIMARY_FORMAT);
+  if (hasSecretVariables(template) && !hasSecretVariables(current))
+    checkReadableByManagers(view, SECRET_VARIABLES_FORMAT);
   const known = new Set(featuresOf(current).map(({ what }) => what));
   const features = featuresOf(template).filter(({ what }) => !known.has(what));
   if (features.length === 0) return;
@@ -59,6 +65,10 @@ export function checkEngines(view: StoreView, template: TaskSpec, current: TaskS
 
 function hasOptions({ ContainerSpec }: TaskSpec): boolean {
   return Object.keys(containerOptions(ContainerSpec)).length > 0;
+}
+
+function hasSecretVariables({ ContainerSpec }: TaskSpec): boolean {
+  return secretVariables(ContainerSpec).length > 0;
 }
 
 function checkManagers(view: StoreView): void {

@@ -7,37 +7,39 @@ import type { Mount } from "../../../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
 import { InvalidFieldError } from "../../../../../shared/errors/invalid-field.js";
-import type { NodeId, ServiceId, TaskId } from "../../../../../shared/model/ids.js";
 import { CONTAINER } from "../../../../../shared/settings/core/compose-keys.js";
 import {
   fillEnvironment,
   fillPlaceholders,
-  placeholderValues,
+  type PlaceholderValues,
+  sampleValues,
 } from "../../../../../shared/template/core/placeholders.js";
-
-/** Sample ids are as long as real ones, because templates may take parts of them. */
-const ID = "0".repeat(25);
-const HOSTNAME = "h".repeat(63);
-const PLATFORM = { OS: "linux", Architecture: "x86_64" };
 
 /** @throws InvalidArgumentError */
 export function checkPlaceholders(spec: ServiceSpec): void {
-  const { Name: serviceName = "", Labels: serviceLabels = {}, Mode: mode = {} } = spec;
-  const isGlobal = mode.Global !== undefined || mode.GlobalJob !== undefined;
-  const values = placeholderValues(
-    {
-      taskId: ID as TaskId,
-      serviceId: ID as ServiceId,
-      slot: isGlobal ? 0 : 1,
-      template: { serviceName, serviceLabels },
-    },
-    { nodeId: ID as NodeId, hostname: HOSTNAME },
-    PLATFORM,
-  );
-  const { Env = [], Hostname = "", Mounts = [] } = spec.TaskTemplate?.ContainerSpec ?? {};
+  const container = spec.TaskTemplate?.ContainerSpec ?? {};
+  const { Env = [], Hostname = "", Mounts = [] } = container;
+  const values = withTargetsOf(container, sampleValues(spec));
   checkEach("Env", Env, (entry) => fillEnvironment(entry, values));
   checkEach("Hostname", [Hostname], (text) => fillPlaceholders(text, values));
   checkEach("Mounts", Mounts.flatMap(templatesOf), (text) => fillPlaceholders(text, values));
+}
+
+/** A variable can read only the secrets of its service, because a node receives no others. */
+function withTargetsOf(
+  { Secrets = [] }: ContainerSpec,
+  values: PlaceholderValues,
+): PlaceholderValues {
+  const targets = Secrets.map(({ File }) => File?.Name);
+  const readSecret = (target: unknown): string => {
+    if (targets.some((known) => known === target)) return values.readSecret?.(target) ?? "";
+    const remedy =
+      targets.length === 0 ? "add it to the service's secrets" : `it has ${targets.join(", ")}`;
+    throw new InvalidArgumentError(
+      `the service has no secret with the target ${JSON.stringify(target)}: ${remedy}`,
+    );
+  };
+  return { ...values, readSecret };
 }
 
 function checkEach(
