@@ -1,5 +1,6 @@
 /** What `skep run` asks the cluster for: the template of a service, with the changes of the command line. */
 import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
+import { escapeBraces } from "../../shared/model/escaped-braces.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { CommandContext } from "../context.js";
 import { NO_OUTPUT, printLine } from "../context.js";
@@ -74,9 +75,7 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
 /** Nodes expand placeholders in variables, but these values are meant as they are. */
 function variablesOf(context: CommandContext, flags: RunFlags): string[] {
   const files = (flags["env-from-file"] ?? []).map((path) => readEnvFile(context, path, "compose"));
-  return collectVariables(files, flags.env ?? [], context.env).map((variable) =>
-    variable.replaceAll("{{", '{{"{{"}}'),
-  );
+  return collectVariables(files, flags.env ?? [], context.env).map(escapeBraces);
 }
 
 function changed(

@@ -7,6 +7,7 @@ import { idsIn } from "../operations/resolve-references.js";
 import { switchEncryption } from "../operations/switch-encryption.js";
 import { planBuilds } from "../stacks/builds/plan-builds.js";
 import { shipBuilds } from "../stacks/builds/ship-builds.js";
+import { withLiteralBraces } from "../stacks/compose/literal-braces.js";
 import { findNamed } from "../stacks/deployed-services.js";
 import { encryptionOf } from "../stacks/encryption.js";
 import { withGeneratedSecrets } from "../stacks/generated-secrets.js";
@@ -54,7 +55,8 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   });
   const objects = objectsOf(await withGeneratedSecrets(context.client, whole), service);
   await provideObjects(context, objects);
-  const [{ spec } = service] = await resolveServices(idsIn(context.client), [service]);
+  const [resolved = service] = await resolveServices(idsIn(context.client), [service]);
+  const spec = withLiteralBraces(resolved.spec, existing);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
   const containerSpec = { ...container, Image: images?.get(Image) ?? Image };
   return await resolver.withDigest({

@@ -17,6 +17,7 @@ import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
+import { withLiteralBraces } from "./compose/literal-braces.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { ImageResolver } from "./image-resolver.js";
 import type { Project } from "./project.js";
@@ -50,7 +51,8 @@ export async function wantedRelease(
   const services: WantedService[] = [];
   const requests = await resolveServices(NAMES_AS_IDS, stack.services);
   for (const { dependencies, isLongRunning, name, spec: read } of requests) {
-    const spec = withBuiltImage(withComposeDefaults(project, name, read), images);
+    const escaped = project.readAs === "compose" ? withLiteralBraces(read, existing) : read;
+    const spec = withBuiltImage(withComposeDefaults(project, name, escaped), images);
     const auth = resolver.registryAuth(spec);
     services.push({
       Spec: await resolver.withDigest(spec),

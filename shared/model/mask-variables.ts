@@ -1,6 +1,7 @@
 /** Takes the values of a task's variables, and the passwords in its commands, out of what the task has written. */
 import type { ContainerSpec } from "../docker-api/container-spec.js";
 import { passwordsInCommand } from "./command-passwords.js";
+import { unescapeBraces } from "./escaped-braces.js";
 
 /** Shorter values are not masked, because they would match ordinary words and numbers. */
 const LENGTH_MIN = 8;
@@ -24,7 +25,7 @@ export function variablesToMask(
   const inUrls = all.flat().join(" ").match(PASSWORD_IN_URL) ?? [];
   const passwords = [...all.flatMap(passwordsInCommand), ...inUrls];
   // The last entry of a value takes precedence, and a name says more than `(hidden)`.
-  return [...passwords.map((password) => `=${password}`), ...Env];
+  return [...passwords.map((password) => `=${password}`), ...Env.map(unescapeBraces)];
 }
 
 /**
