@@ -2,8 +2,10 @@
 import { describe, expect, test } from "vitest";
 
 import { findStandbyProblems } from "../../manager/features/volumes/monitoring/core/standby-problems.js";
+import { recoveryOf } from "../../manager/features/volumes/operations/core/replace/recovery-outlook.js";
 import { volumePlace } from "../../manager/scheduling/volumes/core/volume-node.js";
 import { N1, N2, type OperationWorld } from "../backups/operation-world.js";
+import { runAdvice } from "../setup/advice.js";
 import { type Stack, StandbyWorld } from "./standby-world.js";
 
 const TWO_HOSTS = { hasApi: true, nodes: ["n1", "n2"] };
@@ -83,14 +85,16 @@ describe("a former standby", () => {
 
 describe("a former primary", () => {
   /** The volume has moved from n1 to n2, which is lost before it has sent anything back. */
-  async function lostAfterMove(): Promise<OperationWorld> {
+  async function lostAfterMove(
+    availability: "active" | "drain" = "active",
+  ): Promise<OperationWorld> {
     const site = await StandbyWorld.start({ ...TWO_HOSTS, services: { db: { a: {} } } });
     const { world } = site;
     world.ports.during("hold", () => world.write("last"));
     await world.setAvailability(N1, "drain");
     await world.pass(10);
     await site.lose("n2");
-    await world.setAvailability(N1, "active");
+    await world.setAvailability(N1, availability);
     await world.pass(30);
     return world;
   }
@@ -100,10 +104,28 @@ describe("a former primary", () => {
     expect(world.running).toEqual([]);
     const [problem] = findStandbyProblems({ nowMs: world.clock.wallMs(), view: world.view });
     expect(problem?.remedy).toContain("`skep volume revert --standby a`");
-    expect((await world.skep("volume ls")).stderr).toContain("starts its former standby on n1");
+    expect((await world.skep("volume ls")).stderr).toContain(
+      "former standby on n1, run `skep volume revert",
+    );
     expect(await world.skep("volume revert --standby --yes a")).toMatchObject({ status: 0 });
     expect(world.running).toEqual(["db on n1"]);
     expect(world.ports.find("n1", "a")?.text).toBe("last");
+  });
+
+  test("that is still drained is activated first by every advice", async () => {
+    const world = await lostAfterMove("drain");
+    const advice =
+      "`skep node update --availability active n1` and then `skep volume revert --standby a`";
+    const [problem] = findStandbyProblems({ nowMs: world.clock.wallMs(), view: world.view });
+    expect.soft(problem?.remedy).toContain(advice);
+    expect.soft(JSON.stringify(recoveryOf(world.view, "a"))).toContain(advice);
+    expect.soft((await world.skep("volume ls")).stderr).toContain(advice);
+    await world.apply({ kind: "remove-node", nodeId: N2 });
+    await world.pass(30);
+    expect(waitOf(world)).toContain(advice);
+    for (const command of ["node update", "volume revert"])
+      await runAdvice(advice, command, (line) => world.skep(line));
+    expect(world.running).toEqual(["db on n1"]);
   });
 
   test("keeps the services from starting empty after `node rm`", async () => {

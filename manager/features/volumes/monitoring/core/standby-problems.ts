@@ -9,7 +9,7 @@ import type { Volume } from "../../../../../shared/records/volume.js";
 import { DAMPING_MS } from "../../../../monitoring/problems/core/damping.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
-import { standbyCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
+import { adviseStart } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { allVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
   allSets,
@@ -190,7 +190,7 @@ function notStarted(view: StoreView, volume: Volume, { names, nowMs }: Loss): De
     ? `If the Docker engine of ${host} has lost its disk, or the volume has moved to a host that is away, return that one`
     : `If ${host} can return soon, bring it back`;
   const subject = `${loss}, and the standby of the ${names} on ${nodeHostname(moment.node)} is not started`;
-  const command = standbyCommand(view, volume);
+  const command = adviseStart(view, volume, moment.node);
   return {
     kind: "standby.waiting",
     severity: "critical",

@@ -3,6 +3,7 @@
  * name. A key alone is not always enough either: that plain name also stands for all replicas and for their replicated data.
  */
 import { preferring } from "../../../../../shared/core/choose.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../../shared/model/node.js";
 import { shortCopyId } from "../../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -31,11 +32,19 @@ export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy)
   return `\`skep volume revert ${choice}${volume.key}\``;
 }
 
-/** Starts the standby of a lost primary, whatever its age. */
-export function standbyCommand(view: StoreView, volume: Volume): string {
+/**
+ * The commands that start a standby of a lost primary, whatever its age. A revert alone would start no task on a node that is
+ * paused or drained.
+ * @param node the standby, or a former one
+ */
+export function adviseStart(view: StoreView, volume: Volume, node: Node): string {
   const home = currentCopy(volume)?.hostname;
   const from = home !== undefined && sharesName(view, volume) ? `--node ${home} ` : "";
-  return `\`skep volume revert --standby ${from}${volume.key}\``;
+  const revert = `\`skep volume revert --standby ${from}${volume.key}\``;
+  if (nodeAvailability(node) === "active") return revert;
+  const activation = `\`skep node update --availability active ${nodeHostname(node)}\``;
+  const condition = node.id === volume.standby?.node?.id ? ", unless it starts by itself," : "";
+  return `${activation} and then${condition} ${revert}`;
 }
 
 /** @param target a host name, or a placeholder */

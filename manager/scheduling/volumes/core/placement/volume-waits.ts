@@ -10,11 +10,11 @@ import { shortCopyId } from "../../../../../shared/model/volumes/volume-words.js
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import {
+  adviseStart,
   lastKeptCopy,
   moveBeforeRevert,
   moveCommand,
   revertCommand,
-  standbyCommand,
 } from "../lookup/advice.js";
 import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { volumesNamed } from "../lookup/read-volumes.js";
@@ -48,9 +48,10 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
   if (node?.status.state !== "ready" && hasStandby(view, volume))
     return `volume "${name}" has lost its primary, and has a standby on ${volume.standby?.node?.hostname ?? ""}: see \`skep volume inspect ${key}\`, or ${empty}`;
-  const [former] = nodesWithMoment(view, volume, currentCopy(volume));
+  const formers = nodesWithMoment(view, volume, currentCopy(volume));
+  const former = formers.find((other) => !isDown(other)) ?? formers[0];
   if (node?.status.state !== "ready" && former !== undefined)
-    return `volume "${name}" has lost its primary, and has a former standby on ${nodeHostname(former)}: start it with ${standbyCommand(view, volume)}, or ${empty}`;
+    return `volume "${name}" has lost its primary, and has a former standby on ${nodeHostname(former)}: ${isDown(former) ? "once that host is back, " : ""}start it with ${adviseStart(view, volume, former)}, or ${empty}`;
   if (node?.status.state !== "ready" && !hasBackups(volume) && mayHaveBackups(view, volume))
     return `volume "${name}" may have backups that are newer than the restored state: find them with \`skep backup ls --refresh\`, or ${empty}`;
   if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))

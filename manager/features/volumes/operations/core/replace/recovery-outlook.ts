@@ -19,8 +19,8 @@ import type {
 } from "../../../../../../shared/records/volume-operation.js";
 import { fail } from "../../../../../leader/operations/core/step.js";
 import {
+  adviseStart,
   revertCommand,
-  standbyCommand,
 } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import {
@@ -110,18 +110,12 @@ export function outlookOf(
   const recovery =
     hasDelay || !hasStandby ? tried(() => fromBackups(view, group, moment)) : undefined;
   if (recovery !== undefined) return recovery;
-  const choice = availableAtMs(view, volume, moment) > -Infinity ? [adviseStart(view, volume)] : [];
+  const node = isInMoment(volume, moment)
+    ? liveStandbyOf(view, volume)
+    : startableStandby(view, volume)?.node;
+  const choice = node ? [`to start it nevertheless: ${adviseStart(view, volume, node)}`] : [];
   const reason = [...new Set(reasons), ...choice].join("; ");
   return { kind: "waits", reason, isWanted: hasDelay || hasStandby };
-}
-
-/** A revert would start no task on a node that is paused or drained. */
-function adviseStart(view: StoreView, volume: Volume): string {
-  const nodeId = volume.standby?.node?.id;
-  const node = nodeId && view.node(nodeId);
-  if (node && nodeAvailability(node) !== "active")
-    return `to start it: \`skep node update --availability active ${nodeHostname(node)}\``;
-  return `to start it nevertheless: ${standbyCommand(view, volume)}`;
 }
 
 export function intentOf(

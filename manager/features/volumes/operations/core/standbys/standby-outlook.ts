@@ -1,7 +1,7 @@
 /** Explains why a volume has no standby. */
 import { nodeHostname } from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
-import { standbyCommand } from "../../../../../scheduling/volumes/core/lookup/advice.js";
+import { adviseStart } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
@@ -66,7 +66,7 @@ export function standbyOutlook(view: StoreView, key: string): string | undefined
 function describeFormer(view: StoreView, volume: Volume): string {
   const former = startableStandby(view, volume);
   if (former === undefined) return "";
-  return `, and ${standbyCommand(view, volume)} starts its former standby on ${nodeHostname(former.node)}`;
+  return `; to start its former standby on ${nodeHostname(former.node)}, run ${adviseStart(view, volume, former.node)}`;
 }
 
 /** A takeover refuses these on any node. A volume without services has nothing to start. */
