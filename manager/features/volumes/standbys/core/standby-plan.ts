@@ -21,6 +21,7 @@ import { sourcesOf } from "../../../../scheduling/volumes/core/model/mounts.js";
 import {
   currentCopy,
   currentNode,
+  hasStandby,
 } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { poolRefusal } from "../../operations/core/nodes/pool-fit.js";
@@ -39,7 +40,7 @@ export interface StandbyChange {
 }
 
 export interface StandbyPlan {
-  /** Undefined if no volume gains a standby. */
+  /** Undefined if no volume gains a standby. It leaves out those that wait for a lost host. */
   readonly gained: PlannedStandbys | undefined;
   readonly warnings: readonly string[];
 }
@@ -63,11 +64,13 @@ export function planStandbys(view: StoreView, { before, changed }: StandbyChange
   const gained = present.filter((name) => !former.has(name) && !withOptions.includes(name));
   const lost = [...mounted].filter((name) => former.has(name) && !present.includes(name));
   const obstacles = groups.flatMap((group) => obstaclesOf(view, group));
+  const promised = gained.filter((name) => !waitsForHost(view, name));
   const warnings = [
     ...lost.map((name) => `volume "${name}" loses its standby, and waits for its host again.`),
     ...withOptions.map(
       (name) => `volume "${name}" gets no standby, because it was created with driver options.`,
     ),
+    ...present.flatMap((name) => ofLostHosts(view, name)),
     ...obstacles,
     ...(gained.length === 0 ? [] : caveats(view, changed, groups, obstacles)),
     ...groups
@@ -75,7 +78,7 @@ export function planStandbys(view: StoreView, { before, changed }: StandbyChange
       .flatMap((group) => quorumCaveats(view, group)),
   ];
   return {
-    gained: gained.length === 0 ? undefined : describeGain(view, gained, groups),
+    gained: promised.length === 0 ? undefined : describeGain(view, promised, groups),
     warnings: [...new Set(warnings)],
   };
 }
@@ -137,6 +140,26 @@ function describeGain(
 
 function hasDriverOptions({ options }: Volume): boolean {
   return Object.keys(options.driver).length > 0;
+}
+
+/** The node of a volume that has no standby, if that node is down. */
+function lostHostOf(view: StoreView, volume: Volume): Node | undefined {
+  const node = currentNode(view, volume);
+  return isDown(node) && !hasStandby(view, volume) ? node : undefined;
+}
+
+function waitsForHost(view: StoreView, name: string): boolean {
+  const volumes = volumesNamed(view, name);
+  return volumes.length > 0 && volumes.every((volume) => lostHostOf(view, volume) !== undefined);
+}
+
+function ofLostHosts(view: StoreView, name: string): string[] {
+  return volumesNamed(view, name).flatMap((volume) => {
+    const node = lostHostOf(view, volume);
+    if (node === undefined) return [];
+    const stop = isPlain(view, volume) ? ", which stops them once, briefly" : "";
+    return `volume "${volume.key}" has no standby, and is on ${nodeHostname(node)}, which is down. Its services wait for that host. Skep makes the standby when the host is back${stop}.`;
+  });
 }
 
 /** What keeps the group from starting on another host. Each plan repeats these. */

@@ -2,7 +2,12 @@
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../../shared/core/time.js";
 import type { Severity } from "../../../../../shared/docker-api/problem.js";
 import type { Release } from "../../../../../shared/docker-api/release.js";
-import { type Node, nodeAvailability, nodeHostname } from "../../../../../shared/model/node.js";
+import {
+  isDown,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../../shared/model/node.js";
 import { hasWorked, PROGRESS_TIMEOUT_MS } from "../../../../../shared/model/release.js";
 import { isRouter } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
@@ -79,6 +84,8 @@ export function describeFailingTasks(
   // Some clusters keep their managers drained, which is no maintenance.
   const maintained = inactive.find((node) => nowMs - node.updatedAtMs < MAINTENANCE_MS.warning);
   const awaited = maintained ?? inactive[0];
+  // No deployment or update ends an outage that a lost host causes.
+  const isDownWithHost = severity === "critical" && waitsForNode && nodes.some(isDown);
   const remedy = remedyOf(view, service, fault);
   const hasRun = ["crashing", "not-restarted", "not-ready"].includes(fault.kind);
   const summary =
@@ -93,7 +100,7 @@ export function describeFailingTasks(
     remedy: awaited === undefined ? remedy : `${remedy} ${adviseActivation(input, awaited)}`,
     opensAfterMs: Math.max(
       maintained === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
-      changeGraceMs(view, service),
+      isDownWithHost ? 0 : changeGraceMs(view, service),
     ),
     causedBy: [
       ...hostCauses(input, nodes),
