@@ -202,11 +202,39 @@ test("the kept copy of a former primary is a problem once it is back, until it i
   expect(problem).toMatchObject({ Kind: "standby.unsent", Cause: expect.stringContaining(name) });
 
   const [look, remove, revert] = adviceIn(problem!.Remedy).map(({ line }) => line);
-  expect((await swarm.skep(look!.replace("kept.tar", "-"))).stderr).toContain(
+  expect((await swarm.skep(look!.replace("kept-shop_data.tar", "-"))).stderr).toContain(
     `cannot read ${name}`,
   );
   expect(revert).toBe("volume revert shop_data");
   world.answer = () => swarm.report("n2", { Volumes: {}, VolumeDetails: {} });
   expect(await swarm.skep(remove!)).toMatchObject({ status: 0 });
+  const [recovering] = await openAfter(world, 0.1);
+  expect(adviceIn(recovering!.Remedy)).toEqual([]);
   expect(await openAfter(world, 1)).toEqual([]);
+});
+
+test("an open problem has the remedy of this moment", async () => {
+  await using world = await watched();
+  await world.reportRounds(lateFromNow(world));
+  await world.swarm.clock.advance(5 * MINUTE_MS);
+  await world.swarm.report("n1", {}, "down");
+  await openAfter(world, 2);
+  await world.swarm.skep("node update --availability pause n2");
+  expect((await openAfter(world, 0))[0]?.Remedy).toContain("--availability active n2");
+});
+
+test("a deployment that waits for the lost host of its volumes promises no standby, and is an outage", async () => {
+  await using world = await StandbySwarm.start();
+  const { swarm } = world;
+  await world.deploy(shop());
+  await swarm.skep("stack rm --detach=false shop");
+  await swarm.report("n1", {}, "down");
+  swarm.keepProblems();
+  const plan = await world.deploy(shop("x-standby: true"), "--plan");
+  expect.soft(plan.stdout).not.toContain("downtime");
+  expect.soft(plan.stderr).toContain('"shop_data" has no standby, and is on n1, which is down');
+  await world.deploy(shop("x-standby: true"), "--timeout 50s");
+  expect((await swarm.skep("status")).stdout).toMatch(
+    /^1 critical problem.*\n\nCRITICAL: Host n1 is down.*\n.*\n {2}- Service shop_db has 0 of 1/,
+  );
 });

@@ -9,7 +9,7 @@ import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-
 import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
-import { runAdvice } from "../setup/advice.js";
+import { adviceIn, runAdvice } from "../setup/advice.js";
 import { type Stack, StandbyWorld } from "./standby-world.js";
 
 const N3 = "n3" as NodeId;
@@ -91,6 +91,29 @@ describe("the loss of a primary", () => {
     expect(world.disks.slice(0, 2)).toEqual(["n1 a=unsent", "n1 b=unsent"]);
     await world.skep("volume revert b");
     expect(world.running).toEqual(ON_N2);
+  });
+
+  test("has one problem with those before it, which names every copy", async () => {
+    const site = await written();
+    const { world } = site;
+    for (const node of ["n1", "n2"]) {
+      await site.lose(node);
+      await world.pass(30);
+      await site.bringBack(node);
+      await world.pass(10);
+    }
+    const keptOn = (node: string): string[] =>
+      world.ports.disks.filter((disk) => disk.node === node).map(({ name }) => name);
+    const [a, b] = keptOn("n2");
+    const findings = findUnsentWrites(world);
+    expect(findings.map(({ subject }) => subject.Name)).toEqual([a]);
+    expect(adviceIn(findings[0]!.remedy).map(({ line }) => line)).toEqual([
+      `volume backup ${a} kept-a.tar`,
+      `volume backup ${b} kept-b.tar`,
+      `volume rm ${a} ${b}`,
+      "volume revert a",
+      `volume rm ${keptOn("n1").join(" ")}`,
+    ]);
   });
 
   test.each(["standby", "leader"])(
@@ -226,7 +249,7 @@ describe("the loss of a primary", () => {
 
   test.each([
     ["a standby that cannot take the services", N2, "cannot run on node n2"],
-    ["a paused standby", N2, "to start it: `skep node update --availability active n2`"],
+    ["a paused standby", N2, "`skep node update --availability active n2` and then, unless"],
     ["a paused primary", N1, "node n1 is paused for maintenance"],
   ])("revokes nothing with %s", async (_, node, reason) => {
     const site = await written();

@@ -142,8 +142,8 @@ describeWithLab("an application with standbys", () => {
     test("has a problem that names the host's last writes, and its remedies work", async () => {
       const { Cause, Remedy } = await site.problem("standby.unsent");
       expect(Cause).toContain(`Host ${cut.host} has returned after a standby took over`);
-      await site.follow(Remedy, "volume backup");
-      const archived = await site.archived("kept.tar");
+      for (const name of VOLUMES) await site.follow(Remedy, `volume backup ${name}.`);
+      const archived = await site.archived("kept-notes_files.tar");
       expect(archived).toContain("volume/video");
       expect(cut.notes.filter((note) => !archived.includes(note))).toEqual([]);
 

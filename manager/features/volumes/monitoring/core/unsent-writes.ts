@@ -16,13 +16,33 @@ interface Returned {
   readonly copy: VolumeCopy;
 }
 
-/** There is one finding for each takeover. */
+/** The copies that one takeover has left. */
+type Takeover = readonly Returned[];
+
+/** The takeovers of a volume share one finding. Its subject is a copy of the last one, so each takeover is reported. */
 export function findUnsentWrites({ view }: Pick<RuleInput, "view">): Finding<"standby.unsent">[] {
   const takeovers = new Multimap<Returned>();
   for (const volume of allVolumes(view))
     for (const copy of volume.copies.filter((kept) => hasReturned(view, kept)))
       takeovers.add(`${copy.nodeId} ${copy.replacedAtMs ?? 0}`, { volume, copy });
-  return [...takeovers.keys()].flatMap((takeover) => findingOf(view, takeovers.get(takeover)));
+  const lastFirst = [...takeovers.keys()]
+    .map((key) => takeovers.get(key))
+    .sort((a, b) => replacedAtMs(b) - replacedAtMs(a));
+  const earlierOf = new Map<Takeover, Returned[]>();
+  for (const takeover of lastFirst) {
+    const last = [...earlierOf.keys()].find((later) => shareVolume(later, takeover));
+    if (last === undefined) earlierOf.set(takeover, []);
+    else earlierOf.get(last)?.push(...takeover);
+  }
+  return [...earlierOf].flatMap(([last, earlier]) => findingOf(view, last, earlier));
+}
+
+function replacedAtMs([first]: Takeover): number {
+  return first?.copy.replacedAtMs ?? 0;
+}
+
+function shareVolume(a: Takeover, b: Takeover): boolean {
+  return a.some(({ volume }) => b.some((other) => other.volume.key === volume.key));
 }
 
 /** A host chooses the ids of its copies, and users paste remedies into a shell. */
@@ -36,7 +56,11 @@ function hasReturned(view: StoreView, copy: VolumeCopy): boolean {
   return copy.renameTo === undefined && nodeOfCopy(view, copy)?.status.state === "ready";
 }
 
-function findingOf(view: StoreView, all: readonly Returned[]): Finding<"standby.unsent">[] {
+function findingOf(
+  view: StoreView,
+  all: Takeover,
+  earlier: readonly Returned[],
+): Finding<"standby.unsent">[] {
   const [first] = all;
   if (first === undefined) return [];
   const { hostname, name, unsentSinceMs = 0 } = first.copy;
@@ -49,17 +73,32 @@ function findingOf(view: StoreView, all: readonly Returned[]): Finding<"standby.
   const reverts = all
     .filter(({ volume }) => firstRevertedWith(volume) === volume.key)
     .map(({ copy, volume }) => revertCommand(view, volume, copy));
+  const backups = all.map(({ copy, volume }) => {
+    const file = asArgument(`kept-${volume.name}.tar`);
+    return `\`skep volume backup ${asArgument(copy.name)} ${file}\``;
+  });
+  const ofEarlier = describeEarlier(earlier);
   return [
     {
       kind: "standby.unsent",
       subject: { Type: "volume", Name: name },
       severity: "warning",
-      cause: `Host ${hostname} has returned after a standby took over ${someOf(keys)}. What it wrote after ${formatUtc(unsentSinceMs)} is only in the kept ${copies} ${someOf(names)}`,
+      cause: `Host ${hostname} has returned after a standby took over ${someOf(keys)}. What it wrote after ${formatUtc(unsentSinceMs)} is only in the kept ${copies} ${someOf(names)}${ofEarlier.cause}`,
       remedy:
-        `To look at the files, run \`skep volume backup ${asArgument(name)} kept.tar\`. ` +
+        `To look at the files, run ${backups.join(" and ")}. ` +
         `If you need nothing of them, run \`skep volume rm ${names.join(" ")}\`. ` +
-        `To return to them, and set aside all that was written since the takeover, run ${reverts.join(" and ")}.`,
+        `To return to them, and set aside all that was written since the takeover, run ${reverts.join(" and ")}.${ofEarlier.remedy}`,
       stacks: [...new Set(all.map(({ volume }) => volume.standby?.stack ?? ""))].filter(Boolean),
     },
   ];
+}
+
+/** Both texts begin with their separator. */
+function describeEarlier(earlier: readonly Returned[]): Pick<Finding, "cause" | "remedy"> {
+  if (earlier.length === 0) return { cause: "", remedy: "" };
+  const names = earlier.map(({ copy }) => asArgument(copy.name));
+  return {
+    cause: `. Earlier takeovers have left such writes in ${someOf(names)}`,
+    remedy: ` If you need nothing of the earlier copies, which you can look at in the same way, run \`skep volume rm ${names.join(" ")}\`.`,
+  };
 }
