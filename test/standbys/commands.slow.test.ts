@@ -97,6 +97,13 @@ describe("a deployment", () => {
   });
 });
 
+test("`stack rm` says where the volumes stay, and that their standby ends", async () => {
+  await using world = await StandbySwarm.withStandby();
+  expect((await world.swarm.skep("stack rm shop")).stderr).toBe(
+    "The volumes shop_data, shop_files stay on n1, and no longer have a standby.\n",
+  );
+});
+
 test("the flags of a service set, change and end its standby", async () => {
   await using world = await StandbySwarm.start();
   const { swarm } = world;

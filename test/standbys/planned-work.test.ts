@@ -24,7 +24,7 @@ describe("a move", () => {
     world.ports.freeBytes = { n2: 0 };
     world.ports.during("hold", () => world.write("last"));
     const { stderr, stdout } = await world.skep("volume move --to n2 a");
-    expect(stderr).not.toContain("rror");
+    expect(stderr).toMatch(/^Warning: volume b stays on n1, .* `skep volume move --to n2 b`\n$/);
     expect(stdout).toContain("volume a moved from n1 to n2");
     expect(world.ports.calls).toEqual([
       "round on n1",
@@ -46,7 +46,7 @@ describe("a move", () => {
     const site = await StandbyWorld.start({ hasApi: true });
     const { world } = site;
     world.ports.during("hold", () => world.write("last"));
-    expect(await world.skep("volume move b")).toMatchObject({ status: 0 });
+    expect(await world.skep("volume move b")).toMatchObject({ status: 0, stderr: "" });
     expect([world.running, world.disks]).toEqual([ON_N2, ["n2 a=last", "n2 b=last"]]);
     expect([site.standby("a"), site.standby("b")]).toEqual(["n1", "n1"]);
   });

@@ -6,6 +6,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
+import { describeEndingStandbys } from "../../stacks/ending-standbys.js";
 import { liveTasks } from "../../stacks/live-tasks.js";
 import { removeObjects } from "../../stacks/remove-objects.js";
 import { clusterNetworks, ofStack, oneOffsOf } from "../../stacks/stack-objects.js";
@@ -53,6 +54,7 @@ async function removeStack(
     readonly ID: string;
     readonly Spec: { readonly Name?: string };
   }) => ({ id, name: spec.Name ?? id });
+  const endingStandbys = await describeEndingStandbys(client, services);
   const serviceFailures = await removeObjects(context, "service", services.map(named));
   const failures = [
     ...serviceFailures,
@@ -64,6 +66,7 @@ async function removeStack(
       networks.map(({ Id: id, Name: name }) => ({ id, name })),
     )),
   ];
+  if (serviceFailures.length === 0) for (const line of endingStandbys) printLine(stderr, line);
   // The tasks of a service that could not be removed would never stop.
   if (detach === false && serviceFailures.length === 0)
     for (const { ID } of services) await waitForTasks(context, ID);

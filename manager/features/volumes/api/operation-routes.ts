@@ -32,6 +32,7 @@ import { planAssignment } from "../operations/core/user-requests/assign-copy.js"
 import type { CopyChoice } from "../operations/core/user-requests/choose-copy.js";
 import {
   copyToRevertTo,
+  leftBehindWarnings,
   type RevertChoice,
   standbyToMoveTo,
   volumesToSwitch,
@@ -229,7 +230,8 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
   const group = groupOf(view, key);
   if (running === undefined && group.every((volume) => homeOf(view, volume)?.id === targetId))
     return { ID: "", Volumes: group.map((volume) => volume.key) };
-  return begin(
+  const leftBehind = named === undefined ? [] : leftBehindWarnings(view, key, named);
+  const begun = begin(
     tx,
     {
       operation: "move",
@@ -240,4 +242,5 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
     },
     random,
   );
+  return { ...begun, Warnings: [...begun.Warnings, ...leftBehind] };
 }

@@ -12,6 +12,7 @@ import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume
 import { findNode } from "../../../../../api/lookup/core/find-object.js";
 import {
   lastKeptCopy,
+  moveCommand,
   revertCommand,
 } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
@@ -22,10 +23,11 @@ import {
   operationOf,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { setOf } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
+import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { RequestFor } from "../operation-request.js";
-import { leaseOf } from "../steps/standby-moment.js";
+import { groupsOfSet, leaseOf } from "../steps/standby-moment.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
 export interface RevertChoice extends CopyChoice {
@@ -74,6 +76,19 @@ export function standbyToMoveTo(view: StoreView, key: string): NodeId {
 /** A move that names no node keeps the set together, so that its volumes still have one moment. */
 export function volumesToSwitch(view: StoreView, key: string, standbyId: NodeId): string[] {
   return withOthersOfSet(view, key, (other) => leaseOf(other)?.standbyId === standbyId);
+}
+
+/** A move that names its node takes only the volume's group. There is a warning for each other group of its set. */
+export function leftBehindWarnings(view: StoreView, key: string, target: Node): string[] {
+  const [, ...others] = groupsOfSet(view, key);
+  return others.flatMap((group) => {
+    const [first] = group;
+    const home = first && currentCopy(first);
+    if (first === undefined || home === undefined) return [];
+    const keys = group.map((volume) => volume.key).join(" with ");
+    const move = moveCommand(view, first, nodeHostname(target));
+    return `volume ${keys} stays on ${home.hostname}, and no longer shares its standby with ${key}: to take it along, run ${move}`;
+  });
 }
 
 /** @throws NotFoundError, FailedPreconditionError */
