@@ -32,15 +32,15 @@ async function labelsOf(service: string): Promise<Record<string, string>> {
 test.each<[Keys, RegExp]>([
   [
     { service: "x-routes: [a.test:80]" },
-    /:2: services.w.x-routes is ignored.* services.NAME.x-route/,
+    /:2: services.w.x-routes is ignored \(did you mean x-route\?\)/,
   ],
   [{ service: "deploy: { x-route: a.test:80 }" }, /deploy.x-route is .* services.NAME.x-route/],
   [{ service: "deploy: { x-canary: 1 }" }, /deploy.x-canary is .*deploy.update_config.x-canary/],
   [{ service: "deploy: { canary: 1 }" }, /not a key .*deploy.update_config.x-canary/],
   [{ service: "deploy: { x-schedule: '@yearly' }" }, /deploy.x-schedule is .*NAME.x-schedule/],
-  [{ service: "x-shedule: '@yearly'" }, /x-shedule is .*NAME.x-schedule/],
+  [{ service: "x-shedule: '@yearly'" }, /x-shedule is .*did you mean x-schedule/],
   [{ service: "x-backup: {}" }, /services.w.x-backup is .* volumes.NAME.x-backup/],
-  [{ volume: "x-backups: {}" }, /:3: volumes.d.x-backups is .* volumes.NAME.x-backup/],
+  [{ volume: "x-backups: {}" }, /:3: volumes.d.x-backups is .*did you mean x-backup/],
   [{ volumes: "x-backup: {}" }, /:3: volumes.x-backup is .* volumes.NAME.x-backup/],
   [{ volumes: "x-backup: { schedule: '@daily' }" }, /did you mean volumes.NAME.x-backup/],
   [

@@ -186,7 +186,7 @@ describe("a Compose file", () => {
   test("gets a hint for `x-autoscaling`", async () => {
     await using swarm = await SimulatedSwarm.start();
     const { stderr } = await swarm.deploy(web("one", "x-autoscaling: { max: 4 }"), "--plan");
-    expect(stderr).toMatch(/x-autoscaling is .*NAME.x-autoscale/);
+    expect(stderr).toMatch(/x-autoscaling is .*did you mean x-autoscale/);
   });
 
   test("without `x-autoscale` keeps the present number, and says so", async () => {

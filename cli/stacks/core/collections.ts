@@ -130,7 +130,7 @@ export function struct<F extends Fields>(
         const field = fieldOf(key);
         if (field !== undefined)
           return [key, readField(field, value, inside(reading, key))] as const;
-        if (key.startsWith("x-")) checkExtension(key, value, reading);
+        if (key.startsWith("x-")) checkExtension(key, value, reading, Object.keys(fields));
         else refuseKey(key, value, reading, Object.keys(fields));
         return [key, sorted(value)] as const;
       });
@@ -170,11 +170,18 @@ function checkName({ at }: YamlNode, { path, problems }: Reading): void {
   if (intended !== undefined) problems.warn(at, `${path} is read as a name: write ${intended}`);
 }
 
-function checkExtension(key: string, { at }: YamlNode, reading: Reading): void {
+function checkExtension(
+  key: string,
+  { at }: YamlNode,
+  reading: Reading,
+  known: readonly string[],
+): void {
   const intended = intendedKey(key);
   // The top level is the usual place for the values that anchors share.
   if (intended === undefined || (reading.path === "" && at.hasAnchor)) return;
-  reading.problems.warn(at, `${inside(reading, key).path} is ignored: write ${intended}`);
+  const similar = known.find((field) => field.startsWith("x-") && intended.endsWith(`.${field}`));
+  const hint = similar === undefined ? `: write ${intended}` : ` (did you mean ${similar}?)`;
+  reading.problems.warn(at, `${inside(reading, key).path} is ignored${hint}`);
 }
 
 function refuseComposeKey(

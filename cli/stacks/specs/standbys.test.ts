@@ -132,13 +132,18 @@ test.each([
 });
 
 test.each([
-  ["x-stanby: true\nservices: { db: { image: a } }", "x-stanby is ignored"],
-  ["x-stand-by: true\nservices: { db: { image: a } }", "x-stand-by is ignored"],
-  ["services: { db: { image: a, x-standby: true } }", "services.db.x-standby is ignored"],
+  [
+    "x-standy: true\nservices: { db: { image: a } }",
+    "x-standy is ignored (did you mean x-standby?)",
+  ],
+  ["x-stand-by: true\nservices: { db: { image: a } }", "(did you mean x-standby?)"],
+  [`${SERVICES}volumes: { files: , data: { x-stanby: true } }`, "(did you mean x-standby?)"],
+  [
+    "services: { db: { image: a, x-standby: true } }",
+    "services.db.x-standby is ignored: write volumes.NAME.x-standby",
+  ],
 ])("%j gets a warning", (compose, warning) => {
-  expect(read(compose).warnings).toEqual([
-    expect.stringContaining(`${warning}: write volumes.NAME.x-standby`),
-  ]);
+  expect(read(compose).warnings).toEqual([expect.stringContaining(warning)]);
 });
 
 test("the key at the top of an included file gets a warning", () => {
