@@ -161,6 +161,18 @@ describe("take-over", () => {
     expect(b.received["db"]).toBe("1");
   });
 
+  test("waits for no last round of a primary whose rounds have been failing", async () => {
+    const { a, b, clock } = await twoHosts();
+    a.pool.beforeFreeze = () => Promise.reject(new Error("the engine is away"));
+    a.write("db", "2");
+    await clock.advance(16_000);
+    b.assign(replication(a, b, ["db"], REVOKED));
+    let hasAnswered = false;
+    void b.order(ORDER).then(() => (hasAnswered = true));
+    await clock.advance(100);
+    expect(hasAnswered).toBe(true);
+  });
+
   test("fixes the moment while the leases are revoked, also across a power cut", async () => {
     const { a, b, clock } = await twoHosts();
     b.assign(replication(a, b, ["db"], REVOKED));

@@ -7,7 +7,7 @@ import type { TakeOverOrder } from "../../../shared/model/standby/standby-orders
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 import { fencedMoment, hasRevocation } from "./core/admission.js";
-import type { HostTime } from "./core/age.js";
+import { ageMs, type HostTime } from "./core/age.js";
 import { momentWith, type StoredMoment, withTakeOver } from "./core/ledger.js";
 import type { LedgerStore } from "./ledger-store.js";
 import type { Receiver } from "./receiver.js";
@@ -20,6 +20,8 @@ const REVOCATION_LIMIT_MS = 30 * SECOND_MS;
 const SILENT_AFTER_MS = ROUND_PERIOD_MS + SECOND_MS;
 /** The next round begins within a period, and gets as long again. Visitors wait meanwhile. */
 const LAST_ROUND_LIMIT_MS = 2 * ROUND_PERIOD_MS;
+/** Even the longest freeze and its rest take less. The rounds fail, as they do while the primary lacks its engine. */
+const STALLED_AFTER_MS = 15 * SECOND_MS;
 
 export interface TakeOverParts {
   readonly incoming: () => readonly Replication[];
@@ -81,6 +83,7 @@ async function awaitLastRound(
     if (moment === undefined) return;
     const { began, primaryId } = moment;
     if (began.bootId === ended.bootId && began.uptimeMs >= ended.uptimeMs) return;
+    if (ageMs(began, ended) > STALLED_AFTER_MS) return;
     const waitMs = Math.min(
       limitMs - clock.nowMs(),
       SILENT_AFTER_MS - receiver.silenceMs(primaryId),
