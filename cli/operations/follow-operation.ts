@@ -159,7 +159,7 @@ function progressRow({ Name, PlainText, Progress, Text }: OperationRow): Progres
   return {
     id,
     text: `${text}, ${humanSize(Bytes)} of ${humanSize(TotalBytes)} (${percent}%)`,
-    plainText: `${text}, ${percent - (percent % 10)}%`,
+    plainText: printable(PlainText ?? `${Text}, ${percent - (percent % 10)}%`),
   };
 }
 

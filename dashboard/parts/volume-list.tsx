@@ -56,7 +56,7 @@ function copy(volume: ClusterVolume): VNode {
       <Status text={`${Hostname}: ${copyState(volume)}`} tone={Role === "current" ? tone : "off"} />{" "}
       <span class="muted">
         {shortCopyId(volume)}
-        {Origin && `, ${copyOrigin(Origin, Hostname)} ${formatAge(Date.parse(Origin.At))}`}
+        {Origin && `, ${copyOrigin(Origin, volume)} ${formatAge(Date.parse(Origin.At))}`}
       </span>
     </div>
   );

@@ -37,9 +37,10 @@ export const listCommand = defineCommand({
 
 function copiesAt(wallMs: number, rows: readonly ClusterVolume[]): ListView<ClusterVolume> {
   const age = (time: string): string => humanDuration(wallMs - Date.parse(time)).toLowerCase();
-  const originOf = ({ Anonymous, Hostname, Origin, Role }: ClusterVolume): string => {
+  const originOf = (copy: ClusterVolume): string => {
+    const { Anonymous, Origin, Role } = copy;
     if (Origin === undefined) return "";
-    if (Anonymous === undefined) return `${copyOrigin(Origin, Hostname)} ${age(Origin.At)} ago`;
+    if (Anonymous === undefined) return `${copyOrigin(Origin, copy)} ${age(Origin.At)} ago`;
     const origin = `anonymous at ${Anonymous.Target}, created ${age(Origin.At)} ago`;
     return Role === "kept" ? `${origin}, last used ${age(Anonymous.UsedAt)} ago` : origin;
   };

@@ -14,13 +14,14 @@ export function copyState({ Role, Unreachable }: ClusterVolume): string {
   return [Role, Unreachable && UNREACHABLE[Unreachable]].filter(Boolean).join(", ");
 }
 
-/** @param hostname the host of the copy */
+/** The age of the origin follows these words. */
 export function copyOrigin(
   { From = "", Kind, MomentAt }: NonNullable<ClusterVolume["Origin"]>,
-  hostname: string | undefined,
+  { Hostname, IsSnapshot }: Pick<ClusterVolume, "Hostname" | "IsSnapshot">,
 ): string {
   if (MomentAt !== undefined) return `taken over from ${From}`;
   const backup = `backup ${From.slice(0, ID_WIDTH)}`.trim();
+  const snapshot = `snapshot before release ${From}`;
   return {
     empty: "created empty",
     found: "found",
@@ -28,7 +29,7 @@ export function copyOrigin(
     backup: "copied for a backup",
     restore: `restored from ${backup}`,
     recovery: `recovered from ${backup}`,
-    release: `snapshot before release ${From}`,
-    move: From === hostname ? "converted for a standby" : `moved from ${From}`,
+    release: IsSnapshot === true ? snapshot : `restored from the ${snapshot}, taken`,
+    move: From === Hostname ? "converted for a standby" : `moved from ${From}`,
   }[Kind];
 }

@@ -148,7 +148,7 @@ export function warning(text: string): LogLine {
   return { Text: `WARNING: ${text}`, IsWarning: true };
 }
 
-/** Waits, and always shows what another operation does meanwhile. */
+/** Waits, and shows what another operation does meanwhile. A log gets its steps only once the wait is no longer routine. */
 export function waitForOperation(
   input: StageInput,
   what: string,
@@ -157,6 +157,7 @@ export function waitForOperation(
   const row = {
     Name: WAITING_ROW,
     Text: step === "waiting" ? what : `${what}: ${step}`,
+    ...(waitedMs(input) < ROUTINE_WAIT_MS && { PlainText: what }),
     ...(progress && { Progress: { Bytes: progress.bytes, TotalBytes: progress.totalBytes } }),
   };
   const rowsChange = showRows(input, [...serviceRows(input.operation), row]);

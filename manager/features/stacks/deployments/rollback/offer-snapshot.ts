@@ -2,8 +2,12 @@
 import type { Release, RollbackPlan } from "../../../../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../../../../shared/errors/cluster-error.js";
 import { type ApiClient, requireRole } from "../../../../api/access/core/api-client.js";
+import { moveCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
+import { currentCopy } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { snapshotFor } from "../plan/core/snapshots.js";
+import { liveNodeOf } from "../../../volumes/operations/core/copies.js";
+import { groupOf } from "../../../volumes/records/core/volume-group.js";
+import { snapshotFor, snapshotOnAnyNode } from "../plan/core/snapshots.js";
 
 interface Request {
   readonly client: ApiClient;
@@ -20,7 +24,7 @@ export function offerSnapshot(
   const snapshot = snapshotFor(view, target);
   if (snapshot === undefined && restoresData)
     throw new FailedPreconditionError(
-      `stack ${target.Stack} has no whole snapshot of the data of release ${target.Number} on the nodes of its volumes, so the rollback has changed nothing: see \`skep volume ls\`, or restore a backup`,
+      `stack ${target.Stack} has no whole snapshot of the data of release ${target.Number} on the nodes of its volumes, so the rollback has changed nothing${adviseWithoutSnapshot(view, target)}`,
     );
   if (snapshot === undefined) return {};
   return {
@@ -31,4 +35,25 @@ export function offerSnapshot(
       IsRestored: restoresData,
     },
   };
+}
+
+/** A takeover or a move leaves the snapshots on the former host. The advice begins with its separator. */
+function adviseWithoutSnapshot(view: StoreView, target: Release): string {
+  const snapshot = snapshotOnAnyNode(view, target);
+  const left = (snapshot?.copies ?? []).filter(
+    ({ copy, volume }) => copy.nodeId !== currentCopy(volume)?.nodeId,
+  );
+  if (snapshot === undefined || left.length === 0)
+    return ": see `skep volume ls`, or restore a backup";
+  const places = left.map(({ copy }) => `${copy.name} on ${copy.hostname}`);
+  const absent = left.find(({ copy }) => liveNodeOf(view, copy) === undefined);
+  const wait = absent === undefined ? "" : `wait until ${absent.copy.hostname} is back, `;
+  // A move takes the rest of the volume's group along.
+  const keys = left.map(({ volume }) => volume.key);
+  const firstMovedWith = (key: string): string | undefined =>
+    groupOf(view, key).find((member) => keys.includes(member.key))?.key;
+  const moves = left
+    .filter(({ volume }) => firstMovedWith(volume.key) === volume.key)
+    .map(({ copy, volume }) => moveCommand(view, volume, copy.hostname));
+  return `. The snapshot before release ${snapshot.release} is in ${places.join(", ")}. To restore it, ${wait}move the volumes back with ${moves.join(" and ")}, and repeat the rollback`;
 }

@@ -5,6 +5,7 @@ import type {
   Volume,
   VolumeCopy,
 } from "../../../../../../shared/records/volume.js";
+import { nodeOfCopy } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { allSets, isPooled } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
@@ -45,15 +46,29 @@ export function isBeingTaken(
  * the volumes now: a restore elsewhere would leave the services where their constraints may not let them run.
  */
 export function snapshotFor(view: StoreView, target: Release): StackSnapshot | undefined {
+  return newestSnapshot(
+    view,
+    target,
+    ({ copy, volume }) => liveNodeOf(view, copy)?.id === currentCopy(volume)?.nodeId,
+  );
+}
+
+/** As `snapshotFor`, but the volumes may have left the nodes of the snapshot, and these may be down. */
+export function snapshotOnAnyNode(view: StoreView, target: Release): StackSnapshot | undefined {
+  return newestSnapshot(view, target, ({ copy }) => nodeOfCopy(view, copy) !== undefined);
+}
+
+function newestSnapshot(
+  view: StoreView,
+  target: Release,
+  isUsable: (kept: VolumeWithCopy) => boolean,
+): StackSnapshot | undefined {
   const record = releaseRecords(view, target.Stack).find(
     ({ facts }) => facts.release.Number === target.Number,
   );
   const usable = pooledVolumes(view, target.Stack)
     .flatMap((volume) => volume.copies.map((copy) => ({ volume, copy })))
-    .filter(
-      ({ copy, volume }) =>
-        copy.role === "kept" && liveNodeOf(view, copy)?.id === currentCopy(volume)?.nodeId,
-    );
+    .filter((found) => found.copy.role === "kept" && isUsable(found));
   let newest: StackSnapshot | undefined;
   for (const { origin, snapshot } of usable.map(({ copy }) => copy)) {
     if (snapshot === undefined || snapshot.digest !== record?.facts.digest) continue;
