@@ -51,6 +51,7 @@ const SETTINGS = { repository: "/backups", image: "restic", schedule: "@yearly",
 export type Policies = Readonly<Record<string, BackupSettings>>;
 
 export class OperationWorld {
+  readonly logged: { readonly msg: string }[] = [];
   readonly clock: ManualClock;
   /** The same clock, but no sleep makes its time pass. */
   readonly timers: Clock;
@@ -215,7 +216,10 @@ export class OperationWorld {
       clock,
       store,
       random: this.#random,
-      logger: testLogger,
+      logger: {
+        ...testLogger,
+        info: (fields: object, msg: string) => void this.logged.push({ ...fields, msg }),
+      },
       nodes: ports,
       rooms: ports.rooms,
       storage: ports,

@@ -66,8 +66,12 @@ export class OperationKeeper<
 
   observe(events: readonly StoreEvent[]): void {
     this.#enqueue(this.#waiting);
-    for (const event of events)
-      this.#enqueue(this.#kind.affectedSubjects(this.#options.store.committed, event));
+    const { logger, store } = this.#options;
+    for (const event of events) {
+      this.#enqueue(this.#kind.affectedSubjects(store.committed, event));
+      const line = this.#kind.logLineOf?.(store.committed, event);
+      if (line !== undefined) logger.info(line.fields, line.message);
+    }
   }
 
   async pass(subject: Subject | "all", signal: AbortSignal): Promise<void> {

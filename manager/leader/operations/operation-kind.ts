@@ -6,7 +6,7 @@ import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import type { ChangeStep, PlanningInput, Result, Step } from "./core/step.js";
+import type { ChangeStep, LogLine, PlanningInput, Result, Step } from "./core/step.js";
 
 /** Applies the limits of a user's role to the changes so far, and adds their audit entries. */
 export type CheckWrites = (tx: Transaction, by: OperationUser) => void;
@@ -51,6 +51,8 @@ export interface OperationKind<
    * By default an aborted effect has no result, so it starts again when the planner asks for it.
    */
   failsWhenAborted?(effect: Effect): boolean;
+  /** What the leader logs about a committed event. */
+  logLineOf?(view: StoreView, event: StoreEvent): LogLine | undefined;
   /** Shows users the text of an effect or a wait. */
   showText?(text: string, subject: Subject): void;
 }

@@ -286,7 +286,16 @@ export class HostFence implements Fence {
 
   async #store(state: FenceState): Promise<void> {
     if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
-    await this.#options.storage.write(state);
+    const { logger, storage } = this.#options;
+    await storage.write(state);
+    const before = this.#state?.inForce ?? [];
+    for (const leaseId of state.inForce.filter((id) => !before.includes(id))) {
+      const copies = state.copies.filter(({ lease }) => lease.id === leaseId);
+      const volumes = copies.map(({ name }) => name);
+      logger.info({ leaseId, volumes }, "a lease came into force");
+    }
+    for (const leaseId of before.filter((id) => !state.inForce.includes(id)))
+      logger.info({ leaseId }, "a lease is no longer assigned to this host");
     this.#state = state;
   }
 

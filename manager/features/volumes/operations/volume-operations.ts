@@ -11,6 +11,7 @@ import { OperationKeeper } from "../../../leader/operations/operation-keeper.js"
 import type { OperationKind } from "../../../leader/operations/operation-kind.js";
 import { allVolumes } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { collectingDelayMs } from "../records/volume-keeper.js";
+import { logLineOf } from "./core/log-lines.js";
 import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
 import type { Answer, Effect, Writes } from "./core/step.js";
 import { affectedSubjects, allSubjects, followsEveryCommit } from "./core/subjects.js";
@@ -41,6 +42,7 @@ export function volumeOperationKeeper(
         subject,
       ),
     write,
+    logLineOf,
     carryOut: (effect, signal, subject) => carryOut(options, effect, signal, idOfSubject(subject)),
     // An order tells a node to create, copy, hold, rename or discard a copy, and can be repeated from
     // any point, and so can a wait. Other effects cannot: a download, for example, needs an empty volume.

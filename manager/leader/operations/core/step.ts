@@ -1,6 +1,7 @@
 /** What the planner of an operation reads, and the steps that it answers with. */
 import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import type { LogFields } from "../../../../shared/ports/logger.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export type Step<Writes, Effect = never> = ChangeStep<Writes> | EffectStep<Effect> | WaitStep;
@@ -112,4 +113,9 @@ export function fail(message: string): never {
 /** @throws FailedPreconditionError a named change of the subject was refused */
 export function checkNotRefused({ results }: PlanningInput): void {
   for (const { error } of results.values()) if (error?.isRefusal) fail(error.message);
+}
+
+export interface LogLine {
+  readonly fields: LogFields;
+  readonly message: string;
 }
