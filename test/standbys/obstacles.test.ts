@@ -2,7 +2,10 @@
 import { describe, expect, test } from "vitest";
 
 import { planStandbys } from "../../manager/features/volumes/standbys/core/standby-plan.js";
-import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  allOperations,
+  backupLogOf,
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { N1, N2 } from "../backups/operation-world.js";
 import { asking, RecordsWorld } from "./records-world.js";
@@ -84,7 +87,8 @@ describe("without working rounds", () => {
 describe("a backup that uploads", () => {
   async function uploading(by: "schedule" | "user") {
     const services = { db: { a: by === "schedule" ? { schedule: "* * * * *" } : { keep: "all" } } };
-    const { world } = await StandbyWorld.start({ hasApi: true, services });
+    const site = await StandbyWorld.start({ hasApi: true, services });
+    const { world } = site;
     world.ports.hang("upload a");
     if (by === "user") await world.begin("backup");
     const running = () =>
@@ -92,24 +96,35 @@ describe("a backup that uploads", () => {
     for (let tries = 0; tries < 12 && running().length === 0; tries++) await world.pass(10);
     await world.pass(2);
     expect(running()).toMatchObject([{ by }]);
-    return world;
+    return site;
   }
 
   test.each([
     ["schedule", "db on n2"],
     ["user", "db on n1"],
   ] as const)("by a %s leaves a drain with %s", async (by, running) => {
-    const world = await uploading(by);
+    const { world } = await uploading(by);
     await world.setAvailability(N1, "drain");
     await world.pass(5);
     expect(world.running).toEqual([running]);
   });
 
-  test("by a schedule makes way for a handover", async () => {
-    const world = await uploading("schedule");
-    await world.api!.post("/skep/v1/nodes/n1/handover", { Successor: "n3", Volumes: ["a"] });
-    await world.pass(5);
+  test.each<[string, (site: StandbyWorld) => Promise<unknown>]>([
+    ["drain", ({ world }) => world.setAvailability(N1, "drain")],
+    [
+      "handover",
+      ({ world }) =>
+        world.api!.post("/skep/v1/nodes/n1/handover", { Successor: "n3", Volumes: ["a"] }),
+    ],
+  ])("by a schedule makes way for a %s without a failure, and is repeated", async (_, leave) => {
+    const site = await uploading("schedule");
+    const { world } = site;
+    await leave(site);
+    await world.pass(20);
     expect(world.running).toEqual(["db on n2"]);
+    const { history } = backupLogOf(world.view, "a");
+    const backups = history.filter(({ operation }) => operation === "backup");
+    expect(backups).toMatchObject([{ by: "schedule", result: "completed" }]);
   });
 });
 
@@ -133,4 +148,25 @@ test("a takeover leaves out a group whose service cannot start on the standby", 
   await world.pass(10);
   expect(world.running).toEqual(ON_N2);
   expect(world.ports.find("n2", "c")).toBeUndefined();
+});
+
+test("the leader logs a takeover with its hosts and the standby's age", async () => {
+  const site = await StandbyWorld.start();
+  const { world } = site;
+  site.apart.add("n1");
+  await world.pass(20);
+  world.logged.length = 0;
+  await site.lose("n1");
+  await world.pass(10);
+  const takeover = { volumes: ["a", "b"], node: "n2" };
+  expect(world.logged.filter((line) => "operationId" in line)).toMatchObject([
+    { ...takeover, msg: "a takeover began", from: "n1" },
+    {
+      ...takeover,
+      msg: "a standby took over",
+      from: "n1",
+      standbyAgeMs: expect.toSatisfy((ms: number) => ms > 20_000 && ms < 35_000),
+    },
+    { ...takeover, msg: "a takeover ended", result: "completed" },
+  ]);
 });

@@ -6,10 +6,14 @@ import { EventEmitter } from "node:events";
 
 import { drainKeeper } from "../../../manager/features/drain/drains.js";
 import { LeaderGrantor } from "../../../manager/features/volumes/leases/leader-grantor.js";
+import { givesWay } from "../../../manager/features/volumes/operations/core/due-backups/make-way.js";
 import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
-import { backupLogOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  backupLogOf,
+  operationOf,
+} from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import {
   isAutomatic,
   isCommitted,
@@ -186,7 +190,9 @@ export class World {
     const history = before.facts.volumes.flatMap((key) => backupLogOf(this.view, key).history);
     const ended = history.find(({ id }) => id === before.key);
     if (ended === undefined) {
-      if (!isAutomatic(before.facts))
+      const isDisplaced =
+        givesWay(before.facts) && before.facts.volumes.some((key) => operationOf(this.view, key));
+      if (!isAutomatic(before.facts) && !isDisplaced)
         this.report("every operation has a result", JSON.stringify(before.facts));
       return;
     }

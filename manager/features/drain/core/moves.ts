@@ -20,7 +20,7 @@ export interface DrainInput extends PlanningInput {
 
 export interface DrainWrites extends RecordWrites {
   readonly move?: Move;
-  /** The end of an operation that is in the way of a move. */
+  /** Ends the operations that make way for `move`. */
   readonly madeWay?: Writes;
   readonly changes?: readonly Change[];
 }

@@ -8,18 +8,12 @@ import type { OperationFacts } from "../../../../shared/records/operation.js";
 import { runningOperations } from "../../../leader/operations/core/read-operations.js";
 import { showAndWait } from "../../../leader/operations/core/record-step.js";
 import { fail } from "../../../leader/operations/core/step.js";
-import {
-  backupLogOf,
-  blockingOperationOf,
-} from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { backupLogOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { allSets } from "../../../scheduling/volumes/core/lookup/standby-sets.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
-import {
-  makeWay,
-  switchoverMove,
-  switchoverOf,
-} from "../../volumes/operations/core/standbys/switchover.js";
+import { makeWay, obstacleOf } from "../../volumes/operations/core/due-backups/make-way.js";
+import { switchoverMove, switchoverOf } from "../../volumes/operations/core/standbys/switchover.js";
 import { liveStandbyOf } from "../../volumes/operations/core/steps/standby-moment.js";
 import { groupOf } from "../../volumes/records/core/volume-group.js";
 import {
@@ -69,13 +63,11 @@ function beginSwitch(input: DrainInput, key: string): DrainStep | undefined {
   if (leaving.includes(nodeHostname(standby))) return undefined;
   const { target, volumes = [] } = switchoverOf(view, volume, []) ?? {};
   if (target?.id !== standby.id) return undefined;
-  if (volumes.some((member) => blockingOperationOf(view, member))) {
-    const madeWay = makeWay(input, volumes);
-    return madeWay && { kind: "change", madeWay };
-  }
+  if (obstacleOf(view, volumes) !== undefined) return undefined;
+  const madeWay = makeWay(view, volumes);
   const move = switchoverMove(input, volumes, target);
   const awaitedMove = { id: move.id, key, to: nodeHostname(target) };
-  return { kind: "change", name: "move", move, facts: { awaitedMove } };
+  return { kind: "change", name: "move", madeWay, move, facts: { awaitedMove } };
 }
 
 function endMove(view: StoreView, handover: HandoverState, move: AwaitedMove): DrainStep {

@@ -17,10 +17,9 @@ import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
 import type { Writes } from "./core/step.js";
 
-export function write(
-  tx: Transaction,
-  { ended, evictions = [], logs = [], operation, repository, restoredCopy, volumes = [] }: Writes,
-): void {
+export function write(tx: Transaction, writes: Writes): void {
+  const { displaced = [], ended, evictions = [], logs = [], volumes = [] } = writes;
+  const { operation, repository, restoredCopy } = writes;
   if (repository !== undefined) putRepository(tx, repository);
   for (const volume of volumes)
     putVolume(tx, { ...volume, backups: bounded(volume.backups, volumes.length) });
@@ -29,6 +28,7 @@ export function write(
     if (key === CLUSTER_BACKUP) putRepository(tx, { ...repositoryFacts(tx.view), backups });
     else putVolume(tx, { ...volumeOf(tx.view, key), backups });
   }
+  for (const { id } of displaced) removeRecord(tx, "volume-operation", id);
   if (operation !== undefined) putOperation(tx, operation);
   for (const { successorId, taskId } of evictions)
     for (const change of lostTaskChanges(tx.view, taskId, successorId, tx.atMs)) tx.apply(change);

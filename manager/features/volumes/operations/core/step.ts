@@ -47,6 +47,8 @@ export interface Writes {
   readonly operation?: VolumeOperation;
   /** The record of this operation is removed. */
   readonly ended?: VolumeOperation;
+  /** The records of these operations are removed too, and they have no result. */
+  readonly displaced?: readonly VolumeOperation[];
   /** These tasks of a lost node are replaced, because their volumes have left it. */
   readonly evictions?: readonly { readonly taskId: TaskId; readonly successorId: TaskId }[];
   /** This helper stays beyond its operation. */

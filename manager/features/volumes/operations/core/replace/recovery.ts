@@ -14,6 +14,7 @@ import { groupOf } from "../../../records/core/volume-group.js";
 import { end } from "../backup-log/ending.js";
 import { awaitsListing } from "../backup-log/listing.js";
 import { homeOf, volumeOf } from "../copies.js";
+import { makeWay, obstacleOf } from "../due-backups/make-way.js";
 import { firstKey, leavesDataAlone, refuse } from "../nodes/choose-node.js";
 import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
@@ -120,14 +121,15 @@ function beginFromStandby(
   const retryMs = failed?.lastingFromMs === undefined ? STANDBY_RETRY_MS : RECHECK_MS;
   const pauseMs = failed?.reason === "cancelled" ? RECOVERY_PAUSE_MS : retryMs;
   if (failed !== undefined && Math.abs(atMs - failed.endedAtMs) < pauseMs) return undefined;
-  const running = volumes.map(({ key }) => blockingOperationOf(view, key)).find(Boolean);
+  const keys = volumes.map(({ key }) => key);
+  const running = obstacleOf(view, keys);
   // Other operations need the lost node, and end by themselves.
   if (running !== undefined && !leavesDataAlone(running)) return undefined;
   if (running !== undefined)
     return end({ ...input, operation: running }, "failed", "it has made way for a recovery");
   const revokes = volumes.map(leaseOf).flatMap((lease) => (lease ? [lease.leaseId] : []));
   const request = { ...intentOf(volumes), nodeId, fromStandby: true, revokes };
-  return change({ operation: { ...request, ...initialFields(input) } });
+  return change({ ...makeWay(view, keys), operation: { ...request, ...initialFields(input) } });
 }
 
 /** The time counts from when this leader first saw the loss, and not during maintenance. */

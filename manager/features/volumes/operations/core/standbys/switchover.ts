@@ -9,18 +9,17 @@ import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { Move } from "../../../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
 import {
-  blockingOperationOf,
   findVolume,
   operationOf,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isCommitted } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { switchTargets } from "../../../../../scheduling/volumes/core/volume-switches.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { end } from "../backup-log/ending.js";
 import { homeOf } from "../copies.js";
+import { makeWay, obstacleOf } from "../due-backups/make-way.js";
 import { chooseTarget } from "../nodes/choose-node.js";
 import { initialFields } from "../request.js";
-import { change, type ChangeStep, type Step, type VolumePlanningInput } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 import { withRestOfGroup } from "../steps/sources.js";
 import { groupsOfSet } from "../steps/standby-moment.js";
 
@@ -48,9 +47,9 @@ export function planSwitchover(input: VolumePlanningInput, key: string): Step | 
   if (switchover === undefined) return undefined;
   const { target, volumes } = switchover;
   if (target === undefined || isPaused(volume, atMs)) return LATER;
-  if (volumes.some((member) => blockingOperationOf(view, member)))
-    return makeWay(input, volumes) ?? LATER;
-  return change({ operation: { ...switchoverMove(input, volumes, target), ...override } });
+  if (obstacleOf(view, volumes) !== undefined) return LATER;
+  const operation = { ...switchoverMove(input, volumes, target), ...override };
+  return change({ ...makeWay(view, volumes), operation });
 }
 
 /**
@@ -89,20 +88,6 @@ export function switchoverOf(
     }
   }
   return { volumes, refusal };
-}
-
-/** Ends a scheduled backup or verification, whose upload may take hours. Undefined if another operation is in the way too. */
-export function makeWay(
-  { atMs, view }: Pick<VolumePlanningInput, "atMs" | "view">,
-  volumes: readonly string[],
-): ChangeStep | undefined {
-  const running = volumes.flatMap((key) => blockingOperationOf(view, key) ?? []);
-  const givesWay = running.every(
-    ({ by, operation }) => by === "schedule" && (operation === "backup" || operation === "verify"),
-  );
-  const [operation] = running;
-  if (operation === undefined || !givesWay) return undefined;
-  return end({ atMs, operation, view }, "failed", "it has made way for a move to another host");
 }
 
 export function switchoverMove(
