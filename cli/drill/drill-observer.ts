@@ -14,9 +14,10 @@ import {
   type Replacement,
   type ServiceState,
 } from "./core/drill-results.js";
+import { ProbePace } from "./core/probe-pace.js";
 import type { Probe } from "./probe-url.js";
 
-/** Each URL gets 10 requests a second, and all of them together 50 at most. */
+/** Each URL gets 10 requests a second at most, and all of them together 50. */
 const PROBE_EVERY_MS = { each: 100, any: 20 };
 const LOOK_EVERY_MS = 100;
 
@@ -90,19 +91,38 @@ export class DrillObserver {
   }
 
   async #sendRequests(signal: AbortSignal): Promise<void> {
-    const { clock, probe } = this.#subject;
-    const urls = probedUrls(this.#subject.urls);
-    const send = async (target: string): Promise<void> => {
-      const sentAtMs = clock.nowMs();
-      const isAnswered = (await probe(target)) === undefined;
-      this.#requests.push({ target, host: "", sentAtMs, endedAtMs: clock.nowMs(), isAnswered });
-    };
+    const urls = probedUrls(this.#subject.urls).map((url) => ({ url, pace: new ProbePace() }));
+    const periodMs = Math.max(PROBE_EVERY_MS.any, PROBE_EVERY_MS.each / urls.length);
     const sent: Promise<void>[] = [];
-    while (urls.length > 0 && !signal.aborted) {
-      sent.push(send(urls[sent.length % urls.length] ?? ""));
-      await this.#nextTick(Math.max(PROBE_EVERY_MS.any, PROBE_EVERY_MS.each / urls.length), signal);
+    for (let tick = 0; urls.length > 0 && !signal.aborted; tick++) {
+      const next = urls[tick % urls.length];
+      if (next?.pace.allowsRequest(this.#subject.clock.nowMs()))
+        sent.push(this.#sendRequest(next.url, next.pace));
+      await this.#nextTick(periodMs, signal);
     }
     await Promise.all(sent);
+  }
+
+  /**
+   * An attempt to connect is no load on the site, so it holds up no other, and the end of an outage is seen at once.
+   * Many attempts may then succeed together, so the pace is asked again.
+   */
+  async #sendRequest(target: string, pace: ProbePace): Promise<void> {
+    const { clock, probe } = this.#subject;
+    const sentAtMs = clock.nowMs();
+    const connection: { atMs?: number; isDropped?: boolean } = {};
+    const failure = await probe(target, () => {
+      connection.atMs = clock.nowMs();
+      connection.isDropped = !pace.allowsRequest(connection.atMs);
+      if (!connection.isDropped) pace.sent(connection.atMs);
+      return !connection.isDropped;
+    });
+    if (connection.isDropped) return;
+    const endedAtMs = clock.nowMs();
+    const isAnswered = failure === undefined;
+    if (connection.atMs !== undefined)
+      pace.ended(connection.atMs, endedAtMs, isAnswered ? "answered" : "failed");
+    this.#requests.push({ target, host: "", sentAtMs, endedAtMs, isAnswered });
   }
 
   /** Errors are expected during an election; they appear as a gap. */

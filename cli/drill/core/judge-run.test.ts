@@ -98,6 +98,7 @@ test.each<[string, Run, string, boolean]>([
     false,
   ],
   ["it still failed at the end", { fails: (s) => s % 3 === 0 }, "stays down", true],
+  ["26 of 40 requests", { fails: (s) => s >= 0 && s < 26 }, "returns after about 26 s", false],
   ["no ready task until then", { ready: (s) => Number(s >= 6) }, "returns after about 6 s", false],
   ["db.1 did not run on another", { outcome: "stays", ready: () => 0 }, "stays down", true],
   ["but db.1 did not run", { record: { replacements: new Map() } }, "unchecked", true],

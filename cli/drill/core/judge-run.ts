@@ -22,6 +22,8 @@ import {
  * isolated host.
  */
 const LAST_REQUESTS = 5;
+/** A slow site gets few requests, so those that ended this long before the very last no longer count. */
+const LAST_REQUESTS_MS = 4_000;
 /** Running tasks and answered requests do not disprove these predictions. */
 const UNMEASURED: readonly Finding["Cause"][] = [
   "bind-mount",
@@ -115,7 +117,8 @@ function judgeUrl({ isolation, run }: DrillRecord, { skipReason, url }: DrillUrl
     };
   const remedy = `apply the remedies of its services, and lead its name only to hosts that are up (${docsCommand("routes when-a-host-is-lost")})`;
   const last = during.toSorted((a, b) => a.endedAtMs - b.endedAtMs).slice(-LAST_REQUESTS);
-  if (!last.every(({ isAnswered }) => isAnswered))
+  const sinceMs = (last.at(-1)?.endedAtMs ?? 0) - LAST_REQUESTS_MS;
+  if (last.some(({ endedAtMs, isAnswered }) => !isAnswered && endedAtMs > sinceMs))
     return staysDown("requests", "it still failed at the end of the isolation", remedy);
   // The host's return may cause failures of its own, which count as a second outage.
   const inIsolation = failed.filter(({ sentAtMs }) => sentAtMs < isolation.untilMs);
