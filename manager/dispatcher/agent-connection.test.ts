@@ -1,14 +1,18 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import { LOWEST_FENCE } from "../../shared/model/fence.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { Tables } from "../store/core/tables.js";
-import { AgentConnection } from "./agent-connection.js";
+import { AgentConnection, type AgentConnectionOptions } from "./agent-connection.js";
 import { BURST_SETS, sendPaces } from "./core/send-pace.js";
 
 /** A session that has sent its complete set, after so many sets of other sessions. */
-async function sessionAfter(otherSets: number, whenCurrent = (then: () => void) => then()) {
+async function sessionAfter(
+  otherSets: number,
+  whenCurrent = (then: () => void) => then(),
+  images?: AgentConnectionOptions["images"],
+) {
   const clock = new ManualClock();
   const paces = sendPaces();
   const sets: (readonly string[])[] = [];
@@ -18,7 +22,7 @@ async function sessionAfter(otherSets: number, whenCurrent = (then: () => void) 
       address: "10.0.0.1",
       accepts: [],
       root: undefined,
-      images: undefined,
+      images,
       clock,
       paces,
       stream: {
@@ -105,4 +109,16 @@ test("a set waits until the networks that it contains are computed", async () =>
   expect(sets).toEqual([]);
   for (const then of waiting) then();
   expect(sets).toEqual([["t1"]]);
+});
+
+test.each([
+  [undefined, 0],
+  ["prefetch", 2],
+  ["prefetch-with-options", 4],
+] as const)("an agent with %s is asked for %i of four images", async (images, count) => {
+  const { connection } = await sessionAfter(0, undefined, images);
+  const send = vi.spyOn(connection, "send");
+  for (const options of [{}, { pull: "always" }, { pull: "missing" }, { platform: "linux/386" }])
+    connection.prefetch({ image: "web", revision: "s/1", ...options });
+  expect(send).toHaveBeenCalledTimes(count);
 });

@@ -32,7 +32,7 @@ export interface AgentConnectionOptions {
   /** Undefined for a release that cannot replace its root. */
   readonly root: "follow" | undefined;
   /** Undefined for a release that pulls no images in advance. */
-  readonly images: "prefetch" | undefined;
+  readonly images: "prefetch" | "prefetch-with-options" | undefined;
   /** Undefined for a release that needs the whole network state with every change. */
   readonly networks?: "patch" | undefined;
   readonly stream: SessionStream;
@@ -152,7 +152,11 @@ export class AgentConnection {
   }
 
   prefetch(request: ImageRequest): void {
-    if (this.#options.images === "prefetch" && this.#sending !== "not-yet")
+    const { images } = this.#options;
+    if (images === undefined || this.#sending === "not-yet") return;
+    // An earlier release would ignore both, and replace the local image with the wrong one.
+    const needsOptions = request.platform !== undefined || (request.pull ?? "always") !== "always";
+    if (images === "prefetch-with-options" || !needsOptions)
       this.send({ kind: "prefetch", request });
   }
 

@@ -45,7 +45,6 @@ import { NodeWriter, type NodeWriterOptions } from "./liveness/node-writer.js";
 import { PoolPublisher } from "./pool-publisher.js";
 import type { Publisher, PublisherOptions } from "./publisher.js";
 import { receiveMessages } from "./receive-messages.js";
-import { StandbyPrefetcher } from "./standby-prefetcher.js";
 import { StatusWriter } from "./status-writer.js";
 
 export interface DispatcherOptions
@@ -75,7 +74,6 @@ export class DispatcherTerm {
   readonly #monitor: NodeMonitor;
   readonly #prober: NodeProber;
   readonly #prefetcher: ImagePrefetcher;
-  readonly #standbyPrefetcher: StandbyPrefetcher;
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
@@ -106,7 +104,6 @@ export class DispatcherTerm {
     this.#prober = prober;
     this.#monitor = new NodeMonitor({ ...options, liveness, nodeWriter, prober, onLost });
     this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
-    this.#standbyPrefetcher = new StandbyPrefetcher({ store, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
     const addressOf = (nodeId: NodeId): string => prober.locate(nodeId)?.address ?? "";
@@ -123,7 +120,7 @@ export class DispatcherTerm {
     for (const node of store.committed.nodes()) this.#monitor.expect(node.id);
     this.#sendHolds();
     this.#pools.start();
-    this.#standbyPrefetcher.send();
+    this.#prefetcher.start();
     const watch = store.watch((batch) => {
       this.#onCommitted(batch);
     });
@@ -282,7 +279,7 @@ export class DispatcherTerm {
     connection.setHolds(this.#holds.get(nodeId) ?? []);
     this.#pools.sessionStarted(nodeId);
     connection.start();
-    this.#standbyPrefetcher.sessionStarted(nodeId);
+    this.#prefetcher.sessionStarted(nodeId);
     for (const publisher of this.#publishers) publisher.sessionStarted(nodeId);
   }
 
@@ -297,9 +294,8 @@ export class DispatcherTerm {
 
   #onCommitted(batch: CommittedBatch): void {
     this.#pools.observe(batch.events);
-    this.#standbyPrefetcher.observe(batch.events);
+    this.#prefetcher.observe(batch.events);
     for (const event of batch.events) {
-      this.#prefetcher.observe(event);
       if (event.type === "node") {
         if (event.before === undefined && event.after !== undefined)
           this.#monitor.expect(event.after.id);

@@ -27,7 +27,7 @@ async function update(template: TaskSpec, state: "updating" | "paused" = "updati
     ]),
   );
   const prefetcher = new ImagePrefetcher({ store, clock, sessions });
-  store.watch(({ events }) => events.forEach((event) => prefetcher.observe(event)));
+  store.watch(({ events }) => prefetcher.observe(events));
   const { service, revision } = sampleService({
     template: { ContainerSpec: { Image: "web:1" } },
     update: { Parallelism: 2 },

@@ -1,14 +1,17 @@
 /**
- * Has nodes pull the image of a rolling update one step ahead, while the tasks of the current step
- * start and are watched. A missed message only costs time. Exists for one term of leadership.
+ * Has nodes pull images before their tasks need them. The nodes of a rolling update's next step pull while the tasks of
+ * the current step start and are watched. A standby pulls the images of its services, so that a takeover or a switch does
+ * not wait for a registry. A missed message or a failed pull only costs time. Exists for one term of leadership.
  */
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { isUpdateInProgress } from "../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreEvent } from "../store/core/change.js";
+import { recordChange } from "../store/records/core/read-records.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { AgentConnection } from "./agent-connection.js";
 import { nextImage } from "./core/next-image.js";
+import { standbyImages } from "./core/standby-images.js";
 
 /** Finding the next step reads all tasks of a service, so the events of this time are combined. */
 const DELAY_MS = 250;
@@ -24,12 +27,28 @@ export class ImagePrefetcher {
   readonly #due = new Set<ServiceId>();
   /** The nodes that were asked since the service last changed. */
   readonly #asked = new Map<ServiceId, Set<NodeId>>();
+  /** The revisions that each standby was asked for in its present session. */
+  #askedStandbys = new Map<NodeId, Set<string>>();
 
   constructor(options: ImagePrefetcherOptions) {
     this.#options = options;
   }
 
-  observe({ type, before, after }: StoreEvent): void {
+  start(): void {
+    this.#askStandbys();
+  }
+
+  sessionStarted(nodeId: NodeId): void {
+    // The agents of a large cluster all connect after an election, and few of them are standbys.
+    if (this.#askedStandbys.delete(nodeId)) this.#askStandbys();
+  }
+
+  observe(events: readonly StoreEvent[]): void {
+    for (const event of events) this.#followUpdate(event);
+    if (events.some(mayChangeStandbyImages)) this.#askStandbys();
+  }
+
+  #followUpdate({ type, before, after }: StoreEvent): void {
     if (type === "service" && before !== undefined) this.#asked.delete(before.id);
     if (type !== "task" || before !== undefined || after === undefined) return;
     const { clock, store } = this.#options;
@@ -37,10 +56,10 @@ export class ImagePrefetcher {
     if (this.#due.has(serviceId) || !isUpdateInProgress(store.committed.service(serviceId)?.update))
       return;
     this.#due.add(serviceId);
-    clock.after(DELAY_MS, () => this.#send(serviceId));
+    clock.after(DELAY_MS, () => this.#askNextStep(serviceId));
   }
 
-  #send(serviceId: ServiceId): void {
+  #askNextStep(serviceId: ServiceId): void {
     const { sessions, store } = this.#options;
     this.#due.delete(serviceId);
     const next = nextImage(store.committed, serviceId);
@@ -52,4 +71,24 @@ export class ImagePrefetcher {
       asked.add(nodeId);
     }
   }
+
+  /** Without standbys, this reads no volume. */
+  #askStandbys(): void {
+    const { sessions, store } = this.#options;
+    const before = this.#askedStandbys;
+    this.#askedStandbys = new Map();
+    for (const { nodeId, request } of standbyImages(store.committed)) {
+      const { revision } = request;
+      const asked = this.#askedStandbys.get(nodeId) ?? new Set();
+      if (!asked.has(revision) && before.get(nodeId)?.has(revision) !== true)
+        sessions.get(nodeId)?.prefetch(request);
+      this.#askedStandbys.set(nodeId, asked.add(revision));
+    }
+  }
+}
+
+function mayChangeStandbyImages(event: StoreEvent): boolean {
+  if (event.type === "service") return event.before?.revision !== event.after?.revision;
+  const kind = recordChange(event)?.kind;
+  return kind === "volume" || kind === "volume-operation";
 }

@@ -41,8 +41,11 @@ export type AgentMessage =
       readonly volumes?: "connect";
       /** `follow`: the agent accepts `trust`. Absent from agents of older releases. */
       readonly root?: "follow";
-      /** `prefetch`: the agent accepts that message. Absent from agents of older releases. */
-      readonly images?: "prefetch";
+      /**
+       * The agent accepts `prefetch`. Only with options does it follow a platform and a pull policy. Absent from
+       * agents of older releases.
+       */
+      readonly images?: "prefetch" | "prefetch-with-options";
       /** `patch`: the agent accepts `networksPatch`. Absent from agents of older releases. */
       readonly networks?: "patch";
       /** Where the node answers probes; it also accepts `probe`. Absent from older releases. */

@@ -69,6 +69,7 @@ const UP: {
       engine: { kind: "answers" },
       fence,
       memory: "kept",
+      images: "prefetch-with-options",
     },
     { kind: "hello", engine: { kind: "away", reason: "gone" }, fence, memory: "none" },
     { kind: "hello", engine: { kind: "answers" }, fence, memory: "none", address: "fd00::1" },
@@ -171,7 +172,19 @@ const DOWN: {
   readonly [Kind in ManagerMessage["kind"]]: readonly Extract<ManagerMessage, { kind: Kind }>[];
 } = {
   routes: [{ kind: "routes", tableJson: '{"sequence":7}' }],
-  prefetch: [{ kind: "prefetch", request: { image: "web:2", revision: "s/2", auths: ["{}"] } }],
+  prefetch: [
+    { kind: "prefetch", request: { image: "web:2", revision: "s/2", auths: ["{}"] } },
+    {
+      kind: "prefetch",
+      request: {
+        image: "web:2",
+        revision: "s/2",
+        auths: [],
+        platform: "linux/386",
+        pull: "missing",
+      },
+    },
+  ],
   probe: [{ kind: "probe", probeId: 7, nodeId: "n1" as NodeId, address: "[fd00::1]:2377" }],
   welcome: [{ kind: "welcome", sessionId: "session", fence, heartbeatPeriodMs: 500 }],
   assignments: [

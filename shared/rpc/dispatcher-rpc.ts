@@ -57,7 +57,8 @@ function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v
         acceptsTunnels: tunnels === "connect",
         acceptsVolumes: volumes === "connect",
         followsRoot: message.root === "follow",
-        prefetchesImages: message.images === "prefetch",
+        prefetchesImages: message.images !== undefined,
+        prefetchesWithOptions: message.images === "prefetch-with-options",
         patchesNetworks: message.networks === "patch",
         probePort: message.probePort ?? 0,
         silentManager: message.silentManager ?? "",
@@ -114,6 +115,7 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
       ...(acceptsVolumes && { volumes: "connect" }),
       ...(followsRoot && { root: "follow" }),
       ...(prefetchesImages && { images: "prefetch" }),
+      ...(wire.hello.prefetchesWithOptions && { images: "prefetch-with-options" }),
       ...(patchesNetworks && { networks: "patch" }),
       ...(isPort(probePort) && { probePort }),
       ...(silentManager !== "" && { silentManager }),
@@ -196,8 +198,10 @@ function managerMessageToWire(
       return { connectTunnel: { streamId: message.streamId, address: message.address } };
     case "connect-volume":
       return { connectVolume: { streamId: message.streamId, address: message.address } };
-    case "prefetch":
-      return { prefetch: message.request };
+    case "prefetch": {
+      const { platform = "", pull = "" } = message.request;
+      return { prefetch: { ...message.request, platform, pull } };
+    }
     case "routes":
       return { routeTableJson: message.tableJson };
     case "probe":
@@ -240,7 +244,11 @@ function managerMessageFromWire(
   if (isSet(wire.connectLogs)) return { kind: "connect-logs", ...wire.connectLogs };
   if (isSet(wire.connectTunnel)) return { kind: "connect-tunnel", ...wire.connectTunnel };
   if (isSet(wire.connectVolume)) return { kind: "connect-volume", ...wire.connectVolume };
-  if (isSet(wire.prefetch)) return { kind: "prefetch", request: { ...wire.prefetch } };
+  if (isSet(wire.prefetch)) {
+    const { platform, pull, ...rest } = wire.prefetch;
+    const request = { ...rest, ...(platform !== "" && { platform }), ...(pull !== "" && { pull }) };
+    return { kind: "prefetch", request };
+  }
   if (isSet(wire.probe)) return { kind: "probe", ...probeFromWire(wire.probe) };
   if (isSet(wire.routeTableJson)) return { kind: "routes", tableJson: wire.routeTableJson };
   if (isSet(wire.trust)) return { kind: "trust", ...wire.trust };

@@ -1,7 +1,7 @@
 /** A standby pulls the images of its services before it has to start them. */
 import { expect, test } from "vitest";
 
-import { StandbyPrefetcher } from "../../manager/dispatcher/standby-prefetcher.js";
+import { ImagePrefetcher } from "../../manager/dispatcher/image-prefetcher.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import { sampleRevision } from "../samples/objects.js";
@@ -10,19 +10,20 @@ import { StandbyWorld } from "./standby-world.js";
 /** `db` has two volumes on n1, and n2 is their standby. */
 async function start() {
   const site = await StandbyWorld.start({ services: { db: { a: {}, b: {} } } });
-  const { store, view } = site.world;
+  const { clock, store, view } = site.world;
   const asked: string[] = [];
   const sessions = new Map(
-    view
-      .nodes()
-      .map(({ id }) => [
-        id,
-        { prefetch: ({ revision }: ImageRequest) => void asked.push(`${id} ${revision}`) },
-      ]),
+    view.nodes().map(({ id }) => [
+      id,
+      {
+        prefetch: ({ platform, pull, revision }: ImageRequest) =>
+          void asked.push([id, revision, platform, pull].filter(Boolean).join(" ")),
+      },
+    ]),
   );
-  const prefetcher = new StandbyPrefetcher({ store, sessions });
+  const prefetcher = new ImagePrefetcher({ clock, store, sessions });
   store.watch(({ events }) => prefetcher.observe(events));
-  prefetcher.send();
+  prefetcher.start();
   return { site, prefetcher, takeAsked: () => asked.splice(0) };
 }
 
@@ -38,12 +39,18 @@ test("the standby is asked once in each session, and so is its successor", async
   expect(takeAsked()).toEqual(["n3 db/1"]);
 });
 
-test("the standby is asked for the image of a new revision", async () => {
+test.each([
+  [{}, ["n2 db/2"]],
+  [{ "skep.option.platform": "linux/386" }, ["n2 db/2 linux/386"]],
+  [{ "skep.option.pull": "missing" }, ["n2 db/2 missing"]],
+  [{ "skep.option.pull": "never" }, []],
+])("a new revision with the options %j leads to the requests %j", async (Labels, requests) => {
   const { site, takeAsked } = await start();
   takeAsked();
   const { frame, id: serviceId } = site.world.view.service("db" as ServiceId)!;
-  const { template } = site.world.view.revision(serviceId, 1)!;
+  const { ContainerSpec } = site.world.view.revision(serviceId, 1)!.template;
+  const template = { ContainerSpec: { ...ContainerSpec, Labels } };
   const newRevision = sampleRevision({ serviceId, number: 2, template });
   await site.world.apply({ kind: "update-service", serviceId, frame, revision: 2, newRevision });
-  expect(takeAsked()).toEqual(["n2 db/2"]);
+  expect(takeAsked()).toEqual(requests);
 });

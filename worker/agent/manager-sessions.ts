@@ -218,7 +218,7 @@ export class ManagerSessions {
     const hello = {
       fence: this.#assignments.assignments.fence,
       memory: this.#assignments.memory,
-      images: "prefetch" as const,
+      images: "prefetch-with-options" as const,
       networks: "patch" as const,
       ...(advertisedAddress !== undefined && { address: advertisedAddress }),
       ...(onConnectLogs && { logs: "connect" as const }),

@@ -11,6 +11,7 @@ import { nodeAvailability } from "../../../shared/model/node.js";
 import { authsFor } from "../../../shared/model/registry-credential.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { parseStoreReference } from "../../../shared/model/stored-image.js";
 import { groupBySlot } from "../../orchestration/orchestrator/core/slot.js";
 import {
   isUpdateInProgress,
@@ -58,10 +59,10 @@ export function requestWithLogins(
   return { ...request, auths: authsFor(registry, credentials) };
 }
 
-/** The message to the agent cannot carry a platform or a pull policy. */
 export function canBePrefetched({ ContainerSpec }: TaskSpec): boolean {
-  const { platform, pull = "always" } = containerOptions(ContainerSpec);
-  return platform === undefined && pull === "always";
+  const isStored = parseStoreReference(ContainerSpec?.Image ?? "") !== undefined;
+  // An image of the cluster is fetched with any policy.
+  return isStored || containerOptions(ContainerSpec).pull !== "never";
 }
 
 /** A node gets no login that its own task does not need, and no image that it may not run. */

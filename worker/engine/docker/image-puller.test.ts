@@ -79,6 +79,19 @@ describe("an image with a tag", () => {
     expect(engine.requests).toHaveLength(1);
   });
 
+  test.each([
+    [200, 0],
+    [404, 1],
+  ])(
+    "with the policy missing and the status %i is pulled in advance %i times",
+    async (status, times) => {
+      engine.answer = ({ method }, response) =>
+        method === "GET" ? reply(response, status, {}) : pulled(response);
+      await images.prefetch({ ...request("skep/x:1"), pull: "missing" }, NEVER);
+      expect(engine.requests.filter((line) => line.includes("/images/create"))).toHaveLength(times);
+    },
+  );
+
   test("is pulled for its task if that failed in advance", async () => {
     engine.answer = (_request, response) => reply(response, 500, { message: "timeout" });
     await images.prefetch(request("skep/x:1"), NEVER);

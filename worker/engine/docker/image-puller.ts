@@ -91,11 +91,12 @@ export class ImagePuller implements Images {
   }
 
   async prefetch(request: ImageRequest, signal: AbortSignal): Promise<void> {
-    const { image } = request;
+    const { image, pull } = request;
     try {
-      const isPresent = isPinned(image)
-        ? await this.#exists(image, signal)
-        : this.#pulled.has(keyOf(request));
+      const isPresent =
+        pull === "missing" || isPinned(image)
+          ? await this.#exists(image, signal)
+          : this.#pulled.has(keyOf(request));
       if (!isPresent) await this.pull(request, signal);
     } catch (error) {
       if (!signal.aborted) this.#logger.info({ image, error }, "cannot pull an image in advance");
