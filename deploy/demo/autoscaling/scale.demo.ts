@@ -1,5 +1,5 @@
 /** The steps of `npm run demo -- scale`: workers follow the length of a queue, which is a directory of files. */
-import { chmodSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
@@ -30,9 +30,8 @@ const STEPS: readonly DemoStep[] = [
     doing: "creating a service that scales with a queue",
     done: `a service runs one task, and scales up to ${REPLICAS_MAX}, with one task for ${JOBS_PER_TASK} waiting jobs`,
     act: async (context) => {
-      mkdirSync(queueOf(context));
-      // The tasks may run as another user.
-      chmodSync(queueOf(context), 0o777);
+      createFolder(spoolOf(context));
+      createFolder(queueOf(context));
       await context.cluster.manager.request("POST /services/create", {
         body: serviceSpec(context),
       });
@@ -43,8 +42,11 @@ const STEPS: readonly DemoStep[] = [
     doing: `adding ${JOBS} jobs`,
     done: `${JOBS} jobs arrived, and the service grew`,
     act: async (context) => {
-      for (let job = 0; job < JOBS; job++) writeFileSync(join(queueOf(context), String(job)), "");
-      await untilRunning(context, `${REPLICAS_MAX} tasks`, (tasks) => tasks === REPLICAS_MAX);
+      addJobs(context);
+      await untilRunning(context, `${REPLICAS_MAX} tasks`, (tasks, changes) => {
+        // On a busy machine, the queue may shrink the service again before its last task has started.
+        return tasks === REPLICAS_MAX || changes.some(({ From }) => From === REPLICAS_MAX);
+      });
     },
     result: (context) => describeChanges(context, ({ From, To }) => To > From),
   },
@@ -70,14 +72,33 @@ const STEPS: readonly DemoStep[] = [
 
 export const demo: FeatureDemo = { subject: "autoscaling", steps: STEPS };
 
-function queueOf({ cluster }: DemoContext): string {
-  return join(cluster.folder, "queue");
+/** The tasks mount the folder above the queue, so that the queue can be replaced. */
+function spoolOf({ cluster }: DemoContext): string {
+  return join(cluster.folder, "spool");
+}
+
+function queueOf(context: DemoContext): string {
+  return join(spoolOf(context), "queue");
+}
+
+function createFolder(path: string): void {
+  mkdirSync(path);
+  // The tasks may run as another user.
+  chmodSync(path, 0o777);
+}
+
+/** All jobs arrive at once. If a measurement saw only some, the service would grow less, and that would be enough. */
+function addJobs(context: DemoContext): void {
+  const arriving = join(spoolOf(context), "arriving");
+  createFolder(arriving);
+  for (let job = 0; job < JOBS; job++) writeFileSync(join(arriving, String(job)), "");
+  renameSync(arriving, queueOf(context));
 }
 
 function serviceSpec(context: DemoContext): ServiceSpec {
   const { engine } = context;
   const { labels } = AUTOSCALE;
-  const queue = queueOf(context);
+  const spool = spoolOf(context);
   return {
     Name: SERVICE,
     Labels: {
@@ -91,8 +112,8 @@ function serviceSpec(context: DemoContext): ServiceSpec {
       ContainerSpec: {
         Image: engine.kind === "docker" ? engine.image.name : "none",
         Command: ["/bin/sh", "-c", WORKER],
-        Env: [`QUEUE=${queue}`],
-        Mounts: engine.kind === "docker" ? [{ Type: "bind", Source: queue, Target: queue }] : [],
+        Env: [`QUEUE=${queueOf(context)}`],
+        Mounts: engine.kind === "docker" ? [{ Type: "bind", Source: spool, Target: spool }] : [],
       },
       Placement: { Constraints: ["node.role==worker"] },
     },
@@ -102,12 +123,15 @@ function serviceSpec(context: DemoContext): ServiceSpec {
 async function untilRunning(
   context: DemoContext,
   awaited: string,
-  holds: (tasks: number) => boolean,
+  holds: (tasks: number, changes: AutoscalingStatus["Changes"]) => boolean,
 ): Promise<void> {
   await context.cluster.waitUntil(awaited, async () => {
     const tasks = (await context.cluster.tasks.running()).length;
     const status = await readStatus(context);
-    return { holds: holds(tasks), seen: `${tasks} running; ${status?.Reason ?? ""}` };
+    return {
+      holds: holds(tasks, status?.Changes ?? []),
+      seen: `${tasks} running; ${status?.Reason ?? ""}`,
+    };
   });
 }
 
