@@ -20,6 +20,7 @@ import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { ROUTES_MAX } from "../../../shared/model/settings/table/route.js";
 import { ROUTE_LIMITS } from "../../../shared/model/settings/table/route-limits.js";
+import { stackOf } from "../../../shared/model/stack.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -30,7 +31,6 @@ import {
   type ClaimedRoute,
   claimedRoutes,
   routerService,
-  stackOf,
   takenPort,
 } from "./core/claimed-routes.js";
 import {

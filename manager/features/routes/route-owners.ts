@@ -2,13 +2,14 @@
 import type { RouteSwitch } from "../../../shared/docker-api/routes.js";
 import { routeAddress, routesOf } from "../../../shared/model/route.js";
 import type { Service } from "../../../shared/model/service.js";
+import { stackOf } from "../../../shared/model/stack.js";
 import { findRecord } from "../../store/records/core/read-records.js";
 import {
   createRecord,
   type RecordWriter,
   removeRecord,
 } from "../../store/records/write-records.js";
-import { chosenOwners, claimedRoutes, stackOf } from "./core/claimed-routes.js";
+import { chosenOwners, claimedRoutes } from "./core/claimed-routes.js";
 
 export function switchRoutes(
   tx: RecordWriter,

@@ -22,7 +22,7 @@ import {
   serviceName,
   type UpdateProgress,
 } from "../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { showSchedule } from "../../../api/services/core/show/show-schedule.js";
@@ -56,7 +56,7 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
     ID: id,
     Name: serviceName(frame),
     Version: service.version,
-    Stack: frame.Labels?.[STACK_LABEL] ?? "",
+    Stack: stackOf(service),
     Image,
     Commit: Labels[COMMIT_LABEL] ?? "",
     Ports: summarizePorts(service),

@@ -5,6 +5,7 @@ import { canonicalAddress } from "../../../../shared/model/ip-address.js";
 import { isRouter } from "../../../../shared/model/router.js";
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import { routerSettings } from "../../../../shared/model/settings/table/router.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import {
   type Observation,
   someOf,
@@ -13,7 +14,7 @@ import {
   verdictsOf,
   worstOf,
 } from "../../../../shared/model/verdict.js";
-import { claimedRoutes, stackOf } from "../../routes/core/claimed-routes.js";
+import { claimedRoutes } from "../../routes/core/claimed-routes.js";
 import { holdersOf } from "../../routes/floating/core/floating-groups.js";
 import { judgeService } from "./judge-service.js";
 import { MORE_MANAGERS } from "./remedies.js";

@@ -9,7 +9,7 @@ import {
 } from "../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { routerSettings } from "../../../../shared/model/settings/table/router.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord, listRecords, recordChange } from "../../../store/records/core/read-records.js";
@@ -68,10 +68,6 @@ export function chosenOwners(view: StoreView, stack: string): ReadonlyMap<string
 /** Whether a deployment is moving routes. A route may then be without a service for a moment. */
 export function isMovingRoutes(view: StoreView): boolean {
   return listRecords(view, "route-owners").some(({ key }) => findRecord(view, "deployment", key));
-}
-
-export function stackOf({ frame }: Service): string {
-  return frame.Labels?.[STACK_LABEL] ?? "";
 }
 
 export function routerService(view: StoreView): Service | undefined {

@@ -11,7 +11,7 @@ import {
   type ServiceId,
 } from "../../../../shared/model/ids.js";
 import { withKeptRoutes } from "../../../../shared/model/route-moves.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { STACK_LABEL, stackOf } from "../../../../shared/model/stack.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { FeatureRules } from "../../../api/feature-rules.js";
@@ -29,7 +29,6 @@ import { acceptSpec, createChange, updateChange } from "../../../api/services/ac
 import { ignoredSettings } from "../../../networks/core/ignored-settings.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
 import type { Transaction } from "../../../store/store-access.js";
-import { stackOf } from "../../routes/core/claimed-routes.js";
 import { switchRoutes } from "../../routes/route-owners.js";
 import { notingCancelledMigration } from "../releases/cancelled-migrations.js";
 import { readUpload, readWanted, removeUpload } from "../releases/deployment-parts.js";

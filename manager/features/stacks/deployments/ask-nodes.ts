@@ -7,7 +7,7 @@ import { formatLastLines, LAST_LINES_COUNT } from "../../../../shared/last-lines
 import { type CheckedContainer, failedCheck } from "../../../../shared/model/container-health.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
-import { shortName } from "../../../../shared/model/stack.js";
+import { shortName, stackOf } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { Logger } from "../../../../shared/ports/logger.js";
@@ -26,7 +26,6 @@ import {
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { dryRunInput, type DryRunSource } from "../../../orchestration/explain/dry-run-input.js";
 import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
-import { stackOf } from "../../routes/core/claimed-routes.js";
 import type { ExplainedFailure } from "../releases/watch/core/plan-watch.js";
 import type { RouterProbe } from "./core/deployment-step.js";
 import { describeFailure, type FailedTaskReport } from "./core/describe-failure.js";

@@ -10,7 +10,7 @@ import { isRouted, routeAddress, routesOf } from "../../../../shared/model/route
 import type { RouteAnswer } from "../../../../shared/model/route-answers.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { READY } from "../../../../shared/model/settings/table/ready.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -33,11 +33,7 @@ export function expectedAnswersOf(
   const revision = view.revision(service.id, number);
   if (revision === undefined || revision.rollbackOf !== undefined) return undefined;
   if (READY.read(revision.template.ContainerSpec?.Labels).compare === "off") return undefined;
-  const runningDeployment = findRecord(
-    view,
-    "deployment",
-    service.frame.Labels?.[STACK_LABEL] ?? "",
-  );
+  const runningDeployment = findRecord(view, "deployment", stackOf(service));
   // The rollback of a stack may return to a revision, or a service, that is no longer stored.
   if (runningDeployment?.facts.release.RollbackOf !== undefined) return undefined;
   if (number === 1)

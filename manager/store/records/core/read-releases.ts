@@ -1,7 +1,7 @@
 /** Finds the stored releases of stacks. */
 import type { Release } from "../../../../shared/docker-api/release.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { StoreView } from "../../core/view.js";
 import { listRecords } from "./read-records.js";
@@ -35,7 +35,7 @@ export function hasVersionOf({ Services }: Release, { frame, revision }: Service
 
 /** Whether the job's last run belongs to a release from which its stack has been rolled back. */
 export function isTakenBack(view: StoreView, service: Service): boolean {
-  const releases = releasesOf(view, service.frame.Labels?.[STACK_LABEL] ?? "");
+  const releases = releasesOf(view, stackOf(service));
   const newest = releases.findLast(({ Outcome }) => Outcome !== "found");
   return (
     newest?.Migrations?.includes(serviceName(service.frame)) === true &&

@@ -4,8 +4,9 @@ import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error
 import { addressOf } from "../../../../../shared/model/route.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { shortened } from "../../../../../shared/model/settings/syntax.js";
+import { stackOf } from "../../../../../shared/model/stack.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { claimedRoutes, stackOf } from "../../core/claimed-routes.js";
+import { claimedRoutes } from "../../core/claimed-routes.js";
 import { maintenancesByRoute } from "../../core/maintenances.js";
 
 interface Candidate {

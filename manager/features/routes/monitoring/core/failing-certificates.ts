@@ -2,6 +2,7 @@
 import { HOUR_MS, MINUTE_MS } from "../../../../../shared/core/time.js";
 import type { Route } from "../../../../../shared/model/route.js";
 import { ROUTER_SERVICE } from "../../../../../shared/model/router.js";
+import { stackOf } from "../../../../../shared/model/stack.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import {
   type Finding,
@@ -14,7 +15,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { type NameState, presentFailure } from "../../certificates/core/attempts.js";
 import { warningMs } from "../../certificates/core/lifetime.js";
 import { allowedMs } from "../../certificates/core/retry.js";
-import { claimedRoutes, routerService, stackOf } from "../../core/claimed-routes.js";
+import { claimedRoutes, routerService } from "../../core/claimed-routes.js";
 
 /**
  * A first order gets this long: the routers pull their image, and a DNS challenge waits for its

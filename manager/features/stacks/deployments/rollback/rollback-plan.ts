@@ -24,6 +24,7 @@ import { nodeHostname } from "../../../../../shared/model/node.js";
 import { passwordNames } from "../../../../../shared/model/primary.js";
 import { routeMoves } from "../../../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
+import { stackOf } from "../../../../../shared/model/stack.js";
 import { checkService } from "../../../../api/access/check-tasks.js";
 import { SECRET } from "../../../../api/lookup/core/file-kind.js";
 import { findService } from "../../../../api/lookup/core/find-object.js";
@@ -31,7 +32,7 @@ import { hasOtherVersion, usersOf } from "../../../../api/secrets/core/rotation.
 import { modeOf } from "../../../../api/services/core/service-changes.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { routeOwners, stackOf } from "../../../routes/core/claimed-routes.js";
+import { routeOwners } from "../../../routes/core/claimed-routes.js";
 import { anonymousVolumeWarnings } from "../../../volumes/warnings/core/anonymous-volume-warnings.js";
 import { directoryWarnings } from "../../../volumes/warnings/core/directory-warnings.js";
 import {

@@ -5,7 +5,7 @@ import { hasDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import { replicaCount } from "../../../../../shared/model/scaling.js";
 import { isGlobal, isJob, type Service } from "../../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../../shared/model/stack.js";
+import { STACK_LABEL, stackOf } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
 import {
@@ -164,7 +164,7 @@ function lastCopies(view: StoreView, user: VolumeUser): AnonymousCopy[] {
   const { service } = user;
   const name = slotName(user);
   // A rollback creates a pruned service again, with another id.
-  const running = findRecord(view, "deployment", service.frame.Labels?.[STACK_LABEL] ?? "");
+  const running = findRecord(view, "deployment", stackOf(service));
   const isRestored = running?.facts.release.RollbackOf !== undefined;
   const copies = anonymousCopies(
     view.nodes(),

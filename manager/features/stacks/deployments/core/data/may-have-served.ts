@@ -11,7 +11,7 @@ import { hasMembers } from "../../../../../../shared/model/replicated-volumes.js
 import { isRouted } from "../../../../../../shared/model/route.js";
 import { isRouter } from "../../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
-import { shortName, STACK_LABEL } from "../../../../../../shared/model/stack.js";
+import { shortName, STACK_LABEL, stackOf } from "../../../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
@@ -110,7 +110,9 @@ function isExposed(view: StoreView, service: Service): boolean {
   const networks = overlayTargets(template);
   if (networks.length < (template.Networks ?? []).length) return true;
   const stack = stackOf(service);
-  if (networks.some((network) => view.network(network)?.spec.Labels?.[STACK_LABEL] !== stack))
+  if (
+    networks.some((network) => (view.network(network)?.spec.Labels?.[STACK_LABEL] ?? "") !== stack)
+  )
     return true;
   return view
     .services()
@@ -149,8 +151,4 @@ function mayHaveServed(view: StoreView, service: Service, task: Task): boolean {
     overlayTargets(template).length < (template.Networks ?? []).length ||
     service.frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host") === true;
   return !isChecked || isReachedDirectly;
-}
-
-function stackOf({ frame }: Service): string | undefined {
-  return frame.Labels?.[STACK_LABEL];
 }

@@ -3,11 +3,10 @@ import type { ServiceSpec } from "../../../../../../shared/docker-api/service-sp
 import type { Difference, ServiceStep } from "../../../../../../shared/docker-api/stack-plan.js";
 import { COMMIT_LABEL } from "../../../../../../shared/model/commit-label.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
+import { STACK_LABEL, stackOf } from "../../../../../../shared/model/stack.js";
 import { withKeptScale } from "../../../../../../shared/settings/core/replica-range.js";
 import { modeOf } from "../../../../../api/services/core/service-changes.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { stackOf } from "../../../../routes/core/claimed-routes.js";
 
 export interface Revising {
   /** The tasks are replaced even if nothing else changes. */

@@ -2,7 +2,7 @@
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { routeAddress, routesOf } from "../../../../../../shared/model/route.js";
 import type { Service } from "../../../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
+import { stackOf } from "../../../../../../shared/model/stack.js";
 import { addCounts, type Counts, NO_COUNTS } from "../../../../../../shared/model/traffic.js";
 import {
   errorPercentage,
@@ -126,7 +126,7 @@ export function keepsFailing(
 
 function routesWithBaselines(view: StoreView, service: Service): Omit<FailingRoute, "counts">[] {
   if (isScaledToZero(service)) return [];
-  const stack = service.frame.Labels?.[STACK_LABEL] ?? "";
+  const stack = stackOf(service);
   return routesOf(service.frame)
     .map(routeAddress)
     .map((address) => ({ address, baseline: baselineOf(view, stack, address) }));

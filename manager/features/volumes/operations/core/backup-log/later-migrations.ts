@@ -1,7 +1,7 @@
 /** A restore also takes back what migrations have changed since the backup, while the newer release keeps running. */
 import { isMigration } from "../../../../../../shared/model/migration.js";
-import { type Service, serviceName } from "../../../../../../shared/model/service.js";
-import { shortName, STACK_LABEL } from "../../../../../../shared/model/stack.js";
+import { serviceName } from "../../../../../../shared/model/service.js";
+import { shortName, stackOf } from "../../../../../../shared/model/stack.js";
 import { VolumeIndex } from "../../../../../scheduling/volumes/core/lookup/volume-index.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
@@ -27,8 +27,4 @@ export function laterMigrationWarnings(view: StoreView, backups: readonly Backup
       const command = `skep run ${shortName(stackOf(service), name)}`;
       return `migration ${name} ran after this backup. If it changes this data, repeat it after the restore with \`${command}\``;
     });
-}
-
-function stackOf({ frame }: Service): string {
-  return frame.Labels?.[STACK_LABEL] ?? "";
 }
