@@ -12,7 +12,7 @@ import { systemClock } from "../shared/ports/system-clock.js";
 import { Isolator } from "../worker/drill/isolator.js";
 import type { ApiFixture } from "./setup/api-fixture.js";
 import { testLogger } from "./setup/bug-watch.js";
-import { DrillFixture, idOf, mounting } from "./setup/drill-fixture.js";
+import { container, DrillFixture, idOf, mounting } from "./setup/drill-fixture.js";
 import { runSkep } from "./setup/run-skep.js";
 
 let api: ApiFixture;
@@ -224,4 +224,17 @@ test("no second isolation follows one whose agent has not answered", async () =>
   cluster.agent = ({ socket }) => socket.end();
   expect((await isolate("a1")).text).toContain("may be isolated");
   expect((await isolate("b1")).text).toContain("the drill of a1 lasts");
+});
+
+test.each([
+  [200, "2 s to start"],
+  [404, "89 s to start"],
+])("a wait for a host is no part of a start, if the engine answers %i", async (code, text) => {
+  await api.create("late", { TaskTemplate: container({}) });
+  const id = await api.addTask("late", { slot: 1, nodeId: idOf("a1") });
+  const atMs = api.store.committed.task(id)!.createdAtMs + 89_000;
+  await cluster.report("late", "a1", { atMs, container: { containerId: "c", pid: 1 } });
+  const State = { StartedAt: new Date(atMs - 2_000).toISOString() };
+  cluster.agent = (_request, response) => response.writeHead(code).end(JSON.stringify({ State }));
+  expect((await skep("a1")).stdout).toMatch(new RegExp(`late .*to notice, ${text}`));
 });

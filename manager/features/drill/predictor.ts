@@ -8,8 +8,10 @@ import { type ApiContext, readCommitted } from "../../api/api-context.js";
 import { SerializedJson } from "../../api/route.js";
 import type { StoreView } from "../../store/core/view.js";
 import { findImageHosts } from "../images/api/image-hosts.js";
+import { readContainerStarts } from "./container-starts.js";
 import { imagesToAskFor } from "./core/judge-images.js";
 import { type DrillRequest, predictLosses } from "./core/predict-loss.js";
+import { taskToAskFor } from "./core/start-time.js";
 import { surveyStacks } from "./core/survey-stacks.js";
 
 /** A survey is kept for this many times as long as it took, however many dashboards are open. */
@@ -64,16 +66,21 @@ export class Predictor {
     compute: (view: StoreView, facts: Omit<DrillRequest, keyof Selection>) => Steps<T>,
     signal: AbortSignal,
   ): Promise<T> {
-    const { clock, features } = this.#context;
-    const asking = await readCommitted(this.#context, (view, manager) =>
-      imagesToAskFor(view).map(
+    const { clock, features, logger } = this.#context;
+    const [images, starts] = await readCommitted(this.#context, (view, manager) => {
+      const asking = imagesToAskFor(view).map(
         async (image) => [image, await findImageHosts(manager, view.nodes(), image)] as const,
-      ),
-    );
-    const images = new Map(await Promise.all(asking));
+      );
+      const tasks = view.services().flatMap((service) => taskToAskFor(view, service) ?? []);
+      return Promise.all([
+        Promise.all(asking).then((answers) => new Map(answers)),
+        readContainerStarts({ clock, logger, signal, tunnels: manager.tunnels }, tasks),
+      ]);
+    });
     const steps = await readCommitted(this.#context, (view, manager) => {
       const time = { nowMs: clock.nowMs(), atMs: clock.wallMs() };
-      return compute(view, { features, images, members: manager.raftStatus().members, time });
+      const { members } = manager.raftStatus();
+      return compute(view, { features, images, members, starts, time });
     });
     return await runInSlices(steps, clock, signal);
   }

@@ -134,7 +134,15 @@ function predict(
   const time = { nowMs, atMs: clock.wallMs() };
   const images = new Map([["plain", { Having: workers.map(({ name }) => name), Lacking: [] }]]);
   return [
-    ...predictLosses(view, { nodes: [], images, label, members, time, features: FEATURES }),
+    ...predictLosses(view, {
+      nodes: [],
+      images,
+      starts: new Map(),
+      label,
+      members,
+      time,
+      features: FEATURES,
+    }),
   ].flatMap((one) => one ?? []);
 }
 

@@ -41,6 +41,7 @@ import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
 import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
 import type { SimulatedLoss } from "./simulated-loss.js";
+import type { ContainerStarts } from "./start-time.js";
 
 export interface DrillRequest {
   /** Each of these nodes is lost alone. Without nodes and without a label, every node is lost in turn. */
@@ -50,6 +51,7 @@ export interface DrillRequest {
   readonly members: readonly RaftMemberReport[];
   /** The answers of the engines about the images that a node may be unable to pull. */
   readonly images: SimulatedLoss["images"];
+  readonly starts: ContainerStarts;
   readonly time: PlanTime;
   readonly features: readonly OrchestrationFeature[];
 }
@@ -71,7 +73,7 @@ export function* predictLosses(
   const zones = selectZones(view, request);
   const state = yield* copyState(view);
   const volumes = listVolumes(state).filter(({ Role }) => Role !== "scratch");
-  const facts = yield* gatherFacts(state);
+  const facts = yield* gatherFacts(state, request.starts);
   for (const zone of zones) {
     const copies = volumes.filter(({ NodeID }) => zone.nodes.some(({ id }) => id === NodeID));
     yield yield* predictLoss(state, zone, { copies, facts }, request);

@@ -10,12 +10,13 @@ import { hasPrimaryCheck, primaryOf } from "../../../../shared/model/primary.js"
 import { isRouter } from "../../../../shared/model/router.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { stackOf } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { allReleases } from "../../../store/records/core/read-releases.js";
-import { stackOf } from "../../routes/core/claimed-routes.js";
 import { hasCompleted, presentLifetime } from "../../stacks/releases/core/migrations.js";
+import { type ContainerStarts, startMsOf } from "./start-time.js";
 
 export interface ServiceFacts {
   readonly service: Service;
@@ -29,13 +30,16 @@ export interface ServiceFacts {
   readonly minimum: number;
   readonly ready: readonly Task[];
   readonly primary: Task | undefined;
-  /** The time from the creation of a task until it is ready. It is undefined if no start is on record. */
+  /** The time that a task takes until it is ready. It is undefined if no start is on record. */
   readonly startMs: number | undefined;
   readonly dependsOn: readonly string[];
 }
 
 /** The generator yields wherever the caller may pause. */
-export function* gatherFacts(view: StoreView): Generator<undefined, ServiceFacts[]> {
+export function* gatherFacts(
+  view: StoreView,
+  starts: ContainerStarts,
+): Generator<undefined, ServiceFacts[]> {
   const dependencies = dependenciesOf(view);
   const all: ServiceFacts[] = [];
   for (const service of view.services().filter(isDrilled)) {
@@ -52,7 +56,7 @@ export function* gatherFacts(view: StoreView): Generator<undefined, ServiceFacts
       minimum: minAvailable(frame),
       ready: readyTasks(view, tasks),
       primary: hasPrimaryCheck(template) ? primaryOf(view, id) : undefined,
-      startMs: shortestStartMs(tasks.filter((task) => task.revision === revision)),
+      startMs: startMsOf(view, service, starts),
       dependsOn: dependencies.get(name) ?? [],
     });
     yield;
@@ -82,15 +86,6 @@ function readyTasks(view: StoreView, tasks: readonly Task[]): Task[] {
     .filter((task) => isAvailable(task, task.nodeId && view.node(task.nodeId)))
     .sort((a, b) => a.version - b.version);
   return [...new Map(ready.map((task) => [slotKey(task), task])).values()];
-}
-
-/** The shortest start counts, because longer starts may include a wait for a node, a predecessor or a restart delay. */
-function shortestStartMs(tasks: readonly Task[]): number | undefined {
-  const times = tasks
-    .filter(({ holdId }) => holdId === undefined)
-    .map(({ createdAtMs, ranAtMs = -Infinity }) => ranAtMs - createdAtMs)
-    .filter((durationMs) => durationMs >= 0);
-  return times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
 }
 
 /** Reads each service's `depends_on` from the newest release that has the service. Jobs that must have completed are left out. */
