@@ -108,8 +108,8 @@ export class Evidence {
   readonly switches: Span[] = [];
   readonly takeovers: Takeover[] = [];
   readonly keptCopies: KeptCopy[] = [];
-  /** Each problem that has opened, as `KIND SUBJECT`. */
-  readonly problems: string[] = [];
+  /** Each problem that was open, as `KIND SUBJECT: CAUSE`. */
+  readonly problems = new Set<string>();
   /** Commands whose exit status contradicts the facts, or which have failed without a cause. */
   readonly wrongResults: string[] = [];
   /** Faults that were shorter than Skep tolerates, and yet made their node count as down. */

@@ -9,6 +9,7 @@ const TRUE_CONDITIONS = [
   "If the former images can read the present data",
   "If the cause was outside the service and has ended",
   "If you need nothing of them",
+  "If you need nothing of the earlier copies",
 ];
 
 const CONDITIONAL = /^(If|Unless|To prevent|To return|To go on without)\b/;

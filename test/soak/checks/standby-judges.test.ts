@@ -111,7 +111,7 @@ describe("a takeover", () => {
       evidence.keptCopies.push({ id: "abcdefghijkl", volume, items });
     }
     expect(flawsOf(takeover, evidence)).toEqual([expect.stringContaining("no problem has named")]);
-    evidence.problems.push("standby.unsent notes_data.kept-abcdefgh");
+    evidence.problems.add("standby.unsent notes_data.kept-abcdefgh: Host host1 has returned");
     expect(flawsOf(takeover, evidence)).toEqual([]);
   });
 });

@@ -67,8 +67,8 @@ export function flawsOf(takeover: Takeover, evidence: Evidence): string[] {
   );
   if (gone.length > 0) return [`${subject} has lost ${gone.length} notes that no kept copy has`];
   const isReported = ({ id }: { readonly id: string }): boolean =>
-    problems.some(
-      (name) => name.startsWith("standby.unsent") && name.includes(id.slice(0, SHORT_ID)),
+    [...problems].some(
+      (text) => text.startsWith("standby.unsent") && text.includes(id.slice(0, SHORT_ID)),
     );
   return lost.every((item) => copiesWith(item).some(isReported))
     ? []

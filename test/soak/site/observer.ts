@@ -155,10 +155,9 @@ export class Observer {
   #noteProblems(open: readonly Problem[]): void {
     const lacks = (list: readonly Problem[]) => (problem: Problem) =>
       !list.some(({ ID }) => ID === problem.ID);
-    for (const problem of open.filter(lacks(this.problems))) {
-      this.#evidence.problems.push(nameOf(problem));
+    for (const problem of open) this.#evidence.problems.add(`${nameOf(problem)}: ${problem.Cause}`);
+    for (const problem of open.filter(lacks(this.problems)))
       this.#evidence.note("problem", `${nameOf(problem)} has opened: ${problem.Cause}`);
-    }
     for (const problem of this.problems.filter(lacks(open)))
       this.#evidence.note("problem", `${nameOf(problem)} has closed`);
     this.problems = open;
