@@ -10,6 +10,7 @@ import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
+import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../operations/apply-update.js";
 import { deployedStack, selectNamed } from "../stacks/deployed-services.js";
@@ -65,8 +66,15 @@ export const restartCommand = defineCommand({
 async function runsToItsEnd(client: Client, service: Service): Promise<boolean> {
   const { Spec: spec } = service;
   if (isJob(spec) || isScheduled(spec)) return true;
-  if ((spec.TaskTemplate?.RestartPolicy?.Condition ?? "any") === "any") return false;
-  return (await startedTasks(client, service)).length === 0;
+  if ((spec.TaskTemplate?.RestartPolicy?.Condition ?? "any") !== "any")
+    return (await startedTasks(client, service)).length === 0;
+  // A service without `restart` that has run once has no task left that should run.
+  const query = { filters: filterQuery({ service: [service.ID] }) };
+  const tasks = await client.request("GET /tasks", { query });
+  return (
+    tasks.some(({ Status }) => Status.State === "complete") &&
+    tasks.every(({ DesiredState }) => DesiredState === "shutdown")
+  );
 }
 
 /** @throws UsageError */

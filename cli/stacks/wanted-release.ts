@@ -61,6 +61,7 @@ export async function wantedRelease(
         IsRequired: dependency.isRequired,
       })),
       IsLongRunning: isLongRunning === true,
+      ...(mayRunOnce(project, name) && { MayRunOnce: true }),
       ...(auth !== undefined && { RegistryAuth: auth }),
     });
   }
@@ -132,6 +133,15 @@ function releasedDependency(
   { condition, name, restarts }: Dependency,
 ): ReleaseDependency {
   return { Name: scopedName(stack.name, name), Condition: condition, Restarts: restarts };
+}
+
+/** A service whose health another one awaits is a server. The managers know the other signs of one. */
+function mayRunOnce({ model, readAs }: Project, key: string): boolean {
+  const { deploy, restart } = model.services?.get(key) ?? {};
+  const isAwaited = [...(model.services?.values() ?? [])].some(
+    (other) => other.depends_on?.get(key)?.condition === "service_healthy",
+  );
+  return readAs === "compose" && !restart && deploy?.restart_policy === undefined && !isAwaited;
 }
 
 function withComposeDefaults(project: Project, key: string, spec: ServiceSpec): ServiceSpec {

@@ -24,6 +24,8 @@ const WantedService = reply(
   {
     /** The service has failed if it exits with 0 again and again. */
     IsLongRunning: Flag,
+    /** The file has no restart policy. If the service ends with 0 during its deployment, it has run once. */
+    MayRunOnce: Flag,
     /** The value of the header `X-Registry-Auth`. Without it, the service keeps its credential. */
     RegistryAuth: Text,
   },

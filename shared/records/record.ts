@@ -21,6 +21,7 @@ import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
 import { RouteMaintenanceFacts } from "./route-maintenance.js";
 import { RouterImageFacts } from "./router-image.js";
+import { RunsOnceFacts } from "./runs-once.js";
 import { VolumeFacts } from "./volume.js";
 import { VolumeOperation } from "./volume-operation.js";
 import { WebhookFacts } from "./webhook.js";
@@ -43,6 +44,7 @@ const RECORD_KINDS = {
   "route-health": RouteHealthFacts,
   "route-maintenance": RouteMaintenanceFacts,
   "router-image": RouterImageFacts,
+  "runs-once": RunsOnceFacts,
   silence: SilenceFacts,
   volume: VolumeFacts,
   "volume-operation": VolumeOperation,

@@ -36,6 +36,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "route-maintenance": "site",
   "route-owners": "unfinished",
   "router-image": "site",
+  "runs-once": "shop",
   silence: "site",
   volume: "shop",
   "volume-operation": "shop",

@@ -109,6 +109,7 @@ function replicasOf(service: ListedService): string {
   if (job !== undefined) return `${ratio} (${completed}/${job.TotalCompletions ?? 0} completed)`;
   // For a global job, desired tasks are those not yet completed: the total is the sum of both.
   if (globalJob !== undefined) return `${ratio} (${completed}/${desired + completed} completed)`;
+  if (completed > 0) return `${ratio} (ran once)`;
   const canaries = update?.Canaries;
   if (canaries !== undefined)
     return `${ratio} (holds at ${canaries} ${canaries === 1 ? "canary" : "canaries"})`;

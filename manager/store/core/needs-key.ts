@@ -12,6 +12,7 @@ const AUTOMATIC_FORMAT = 9;
 /** The kinds of records that never make a key necessary. */
 const AUTOMATIC_KINDS: readonly string[] = [
   "absent-tasks",
+  "runs-once",
   "deployment",
   "full-hosts",
   "one-off",

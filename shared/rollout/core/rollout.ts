@@ -246,7 +246,6 @@ function hasFinalResult(observation: Observation, result: "complete" | "failed")
   const { service, tasks } = observation;
   if (service.UpdateStatus?.State === "updating") return false;
   const { Condition = "any", MaxAttempts = 0, Window = 0 } = policyOf(observation);
-  const isOver = Condition === "none" || (Condition === "on-failure" && result === "complete");
   const hasNoAttemptLeft = (last: Task): boolean =>
     result === "failed" &&
     MaxAttempts > 0 &&
@@ -254,6 +253,10 @@ function hasFinalResult(observation: Observation, result: "complete" | "failed")
     tasks.filter((task) => placeOf(task) === placeOf(last) && hasFailed(task)).length > MaxAttempts;
   const oldestFirst = tasks.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? -1 : 1));
   const last = [...new Map(oldestFirst.map((task) => [placeOf(task), task])).values()];
+  // Whatever the policy, a task that is restarted gets its successor in the write that shuts it down.
+  const hasRunOnce = last.every(({ DesiredState }) => DesiredState === "shutdown");
+  const isOver =
+    Condition === "none" || (result === "complete" && (Condition === "on-failure" || hasRunOnce));
   if (!isOver && !last.every(hasNoAttemptLeft)) return false;
   return haveReached({ ...observation, tasks: last }, result === "failed" ? FAILURES : [result]);
 }

@@ -18,6 +18,13 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
     caughtBy: "test/scenarios/deployments.test.ts",
   },
   {
+    name: "a late report makes a server of a service that has run once",
+    file: "manager/orchestration/orchestrator/core/runs-once.ts",
+    find: "return limitMs !== undefined &&",
+    replace: "return false &&",
+    caughtBy: "test/scenarios/runs-once.test.ts",
+  },
+  {
     name: "a failed deployment is not undone by default",
     file: "cli/stacks/deploy.ts",
     find: 'readAs === "compose" ? "default" : "never"',

@@ -9,7 +9,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { CheckContext, Violation } from "../whole/check-context.js";
 import { imageOf, runningTasks } from "./stack-state.js";
-import { DATABASE, MIGRATION, STACK, type Version, wantedRelease } from "./versions.js";
+import { DATABASE, MIGRATION, SETUP, STACK, type Version, wantedRelease } from "./versions.js";
 
 const ONE_RELEASE = "the stack ends in one release";
 
@@ -53,10 +53,10 @@ export function findEndViolation(
     : { property: "a bad release is undone", detail };
 }
 
-/** An undo leaves the migration and an upgraded database as they are. */
+/** An undo leaves the migration, the setup and an upgraded database as they are. */
 function describeServers(specs: readonly ServiceSpec[]): string[] {
   return specs
-    .filter(({ Name }) => Name !== DATABASE && Name !== MIGRATION)
+    .filter(({ Name }) => Name !== DATABASE && Name !== MIGRATION && Name !== SETUP)
     .map(({ Mode = {}, Name = "", TaskTemplate }) =>
       [Name, ...Object.keys(Mode), TaskTemplate?.ContainerSpec?.Image].join(" "),
     )
@@ -67,7 +67,7 @@ function findDeviatingTasks(context: CheckContext): string | undefined {
   const { view, workers } = context;
   for (const { frame, id, revision } of servicesOf(view, STACK)) {
     const name = serviceName(frame);
-    if (name === MIGRATION) continue;
+    if (name === MIGRATION || name === SETUP) continue;
     const wanted = imageOf(view, { serviceId: id, revision });
     const images = runningTasks(context, name).map((task) => imageOf(view, task));
     const replicas = frame.Mode?.Replicated?.Replicas ?? workers.length;

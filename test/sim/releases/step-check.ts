@@ -20,6 +20,8 @@ export class StepCheck implements Check {
   /** The tasks whose host was down or has killed them. */
   readonly #lost = new Set<TaskId>();
   readonly #writes = new Set<string>();
+  /** The task that has completed, for each revision of the setup. */
+  readonly #setups = new Map<string, TaskId>();
   /** The image that has last opened the database's volume. */
   #dataImage: string | undefined;
   /** The tasks that got the route's requests after the last command. */
@@ -49,6 +51,17 @@ export class StepCheck implements Check {
   #observeTask(task: Task): void {
     const image = imageOf(this.#context.view, task);
     if (withoutTag(image) === "db" && isReady(task)) this.#dataImage = image;
+    if (withoutTag(image) === "setup") this.#checkSetup(task);
+  }
+
+  /** A task that has ended with its host, or on a host that was down, may run again. */
+  #checkSetup({ desired, id, revision, serviceId, status }: Task): void {
+    const run = `${serviceId} ${revision}`;
+    const first = this.#setups.get(run);
+    if (first !== undefined && first !== id && desired !== "shutdown" && desired !== "remove")
+      this.#context.reportViolation("a service without restart runs once", id);
+    const isFinal = !status.endedUnobserved && !this.#lost.has(id) && desired === "running";
+    if (status.state === "complete" && isFinal) this.#setups.set(run, id);
   }
 
   #checkWrite({ frame, id, revision }: Service): void {

@@ -21,6 +21,7 @@ export const STACK = "shop";
 export const ADDRESS = "shop.test";
 export const DATABASE = "shop_db";
 export const MIGRATION = "shop_migrate";
+export const SETUP = "shop_setup";
 const SECRET = "shop_key";
 const LABELS = { [STACK_LABEL]: STACK };
 
@@ -39,7 +40,7 @@ const DEFECTS = [
 ] as const;
 
 type Defect = (typeof DEFECTS)[number];
-type Role = "db" | "migrate" | "web" | "worker";
+type Role = "db" | "migrate" | "setup" | "web" | "worker";
 
 export interface Version {
   /** The tag of all images except the database's. */
@@ -51,6 +52,8 @@ export interface Version {
   readonly migratesOnce?: boolean;
   /** By default, the migration has `tag`. */
   readonly migrationTag?: number;
+  /** With this tag, the stack has a service without `restart` that ends with 0. */
+  readonly setupTag?: number;
   readonly defect?: Defect | undefined;
 }
 
@@ -67,6 +70,7 @@ const IMAGES: Readonly<Record<string, (random: Random) => Partial<ContainerBehav
   "db-missing": () => ({ image: "missing" }),
   migrate: (random) => ({ endsAfterMs: 2_000 + random.below(10_000) }),
   "migrate-fails": (random) => ({ endsAfterMs: random.below(3_000), exitCode: 1 }),
+  setup: (random) => ({ endsAfterMs: random.below(4_000) }),
   web: (random) => ({ unready: [{ fromMs: 0, untilMs: random.below(2_000) }] }),
   "web-missing": () => ({ image: "missing" }),
   "web-crashes": (random) => ({
@@ -104,6 +108,7 @@ export function nextVersion(former: Version, random: Random): Version {
     isWorkerGlobal: random.below(4) === 0,
     defect: random.below(2) === 0 ? pick(random, DEFECTS) : undefined,
     migratesOnce: random.below(2) === 0,
+    setupTag: tag - (tag % 2),
   };
 }
 
@@ -149,11 +154,18 @@ export function wantedRelease(version: Version): WantedRelease {
       { Spec: database, DependsOn: [] },
       dependent(migration, DATABASE, "service_healthy"),
       dependent(routed, MIGRATION, "service_completed_successfully"),
-      dependent(worker, MIGRATION, "service_completed_successfully"),
+      { ...dependent(worker, MIGRATION, "service_completed_successfully"), MayRunOnce: true },
+      ...setupOf(version),
     ],
     Secrets: [{ Spec: { Name: SECRET, Labels: LABELS }, Sha256: digest, Bytes: data.length }],
     Prune: true,
   };
+}
+
+function setupOf(version: Version): WantedService[] {
+  if (version.setupTag === undefined) return [];
+  const spec = specOf({ ...version, tag: version.setupTag }, "setup");
+  return [{ ...dependent(spec, DATABASE, "service_started"), MayRunOnce: true }];
 }
 
 function specOf(version: Version, role: Role, container: ContainerSpec = {}): ServiceSpec {

@@ -28,6 +28,7 @@ import {
 import { acceptSpec, createChange, updateChange } from "../../../api/services/accept-service.js";
 import { ignoredSettings } from "../../../networks/core/ignored-settings.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
+import { createRecord, removeRecord } from "../../../store/records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { switchRoutes } from "../../routes/route-owners.js";
 import { notingCancelledMigration } from "../releases/cancelled-migrations.js";
@@ -36,6 +37,7 @@ import { type Deployer, leaseOf } from "../releases/deployments.js";
 import { wantedFile, wantedService } from "./core/derive-stages.js";
 import type { Action, StagedService } from "./core/stage.js";
 import { applyImageCheck } from "./image-check.js";
+import { getsRecord } from "./plan/core/runs-once.js";
 import { completeWantedSpec } from "./plan/core/wanted-spec.js";
 import { kindOf } from "./rollback/core/restore-changes.js";
 import { restoreChanges } from "./rollback/restore-object.js";
@@ -100,13 +102,22 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
     }
     case "stop-services":
       return action.names.map((name) => stopTasks(tx, name));
-    case "deploy-service": {
-      const present = tx.view.serviceByName(action.service.name);
-      return notingCancelledMigration(tx, stack, present, () =>
-        deployService(tx, actor, action.service),
-      );
-    }
+    case "deploy-service":
+      return deployService(tx, actor, action.service);
   }
+}
+
+function deployService(tx: Transaction, actor: Actor, service: StagedService): LogLine[] {
+  const { mayRunOnce, name } = service;
+  const present = tx.view.serviceByName(name);
+  const isRecorded = mayRunOnce === true && getsRecord(tx.view, present);
+  const log = notingCancelledMigration(tx, actor.stack, present, () =>
+    writeService(tx, actor, service),
+  );
+  if (isRecorded)
+    createRecord(tx, { kind: "runs-once", key: findService(tx.view, name).id, facts: {} });
+  if (mayRunOnce === false && present !== undefined) removeRecord(tx, "runs-once", present.id);
+  return log;
 }
 
 /** The slots stay without tasks until the service gets another revision. */
@@ -117,7 +128,7 @@ function stopTasks(tx: Transaction, name: string): LogLine {
   return { Text: `Stopping service ${name}` };
 }
 
-function deployService(tx: Transaction, actor: Actor, service: StagedService): LogLine[] {
+function writeService(tx: Transaction, actor: Actor, service: StagedService): LogLine[] {
   const { isForced = false, keptRoutes = [], name, write } = service;
   const present = tx.view.serviceByName(name);
   if (write === "put") return putService(tx, actor, service);

@@ -51,6 +51,7 @@ export function actionReason(action: Action, context: ServiceContext): string {
     case "fail-one-off":
     case "remove-one-off":
     case "observe-absences":
+    case "observe-runs-once":
     case "hand-over":
     case "observe-schedule":
       return "";

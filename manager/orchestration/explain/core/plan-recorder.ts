@@ -119,6 +119,7 @@ export class PlanRecorder {
       case "fail-one-off":
       case "remove-one-off":
       case "observe-absences":
+      case "observe-runs-once":
       case "hand-over":
       case "forget-task":
         return;

@@ -27,6 +27,7 @@ import { addressEnvironment } from "./address-environment.js";
 import { expectedAnswersOf } from "./expected-answers.js";
 import { isHeldByDeployment } from "./held-starts.js";
 import { placeOfTask } from "./place-of-task.js";
+import { runsOnceChanges } from "./runs-once.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
@@ -84,6 +85,8 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
     }
     case "observe-absences":
       return absenceChanges(view, serviceId, action, context.atMs);
+    case "observe-runs-once":
+      return runsOnceChanges(view, serviceId, action.facts);
     case "fail-one-off":
       return failOneOff(view, serviceId, action.reason);
     case "remove-one-off":

@@ -7,6 +7,7 @@ import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { ScheduleState } from "../../../../shared/model/schedule.js";
 import type { RebalanceProgress, UpdateProgress } from "../../../../shared/model/service.js";
 import type { AbsentTasks } from "../../../../shared/records/absent-tasks.js";
+import type { RunsOnceFacts } from "../../../../shared/records/runs-once.js";
 import type { SlotKey } from "./slot.js";
 
 /**
@@ -89,6 +90,8 @@ export type Action =
   | { readonly kind: "observe-schedule"; readonly basis: number; readonly schedule?: ScheduleState }
   /** Stores which ready tasks do not count towards the minimum yet. */
   | ({ readonly kind: "observe-absences" } & AbsentTasks)
+  /** Stores whether a service without `restart` runs once. Without facts, it is a server for good. */
+  | { readonly kind: "observe-runs-once"; readonly facts?: RunsOnceFacts }
   /** Stores why a one-off task is given up. */
   | { readonly kind: "fail-one-off"; readonly reason: string }
   /** Removes the record and the service of a one-off task. */

@@ -16,6 +16,7 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { listRecords, recordChange } from "../../../store/records/core/read-records.js";
 import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
+import { undecidedServices } from "./runs-once.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
 import { isDatabase } from "./updater/awaited-database.js";
 import { isUpdateInProgress } from "./updater/update-settings.js";
@@ -26,6 +27,9 @@ export interface AffectedObjects {
   /** Nodes whose eligibility for tasks may have changed. */
   readonly nodes: readonly NodeId[];
 }
+
+/** The key of these records is the id of their service. */
+const RECORDS_OF_SERVICES = ["absent-tasks", "one-off", "runs-once"];
 
 const NONE: AffectedObjects = { services: [], nodes: [] };
 
@@ -66,9 +70,9 @@ export function affectedBy(
 
 export function allObjects(view: StoreView): AffectedObjects {
   const existing = view.services().map((service) => service.id);
-  const oneOffs = listRecords(view, "one-off").map(({ key }) => key as ServiceId);
+  const recorded = listRecords(view, "one-off", "runs-once").map(({ key }) => key as ServiceId);
   return {
-    services: [...new Set([...existing, ...oneOffs, ...view.servicesWithTasks()])],
+    services: [...new Set([...existing, ...recorded, ...view.servicesWithTasks()])],
     nodes: view.nodes().map((node) => node.id),
   };
 }
@@ -145,9 +149,11 @@ function affectedByNode(
 
 function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
   const record = recordChange(event);
-  if (record?.kind === "one-off" || record?.kind === "absent-tasks")
+  if (record !== undefined && RECORDS_OF_SERVICES.includes(record.kind))
     return { services: [record.key as ServiceId], nodes: [] };
-  return { services: servicesOfRecord(view, event), nodes: [] };
+  const endsDeployment = record?.kind === "deployment" && event.after === undefined;
+  const undecided = endsDeployment ? undecidedServices(view) : [];
+  return { services: [...servicesOfRecord(view, event), ...undecided], nodes: [] };
 }
 
 /** The task replaces another start-first, which can now be stopped. */

@@ -8,6 +8,7 @@ import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { countFinishedSlots } from "./runs-once.js";
 
 export function countTasks(view: StoreView, service: Service): ServiceStatus {
   if (service.schedule !== undefined) return countRunTasks(view, service.id, service.schedule);
@@ -21,10 +22,11 @@ export function countTasks(view: StoreView, service: Service): ServiceStatus {
   }
   const { running, desired } = view.countTasksOfService(service.id);
   const canaries = canaryRevision(service) === undefined ? 0 : canaryCount(service.frame);
+  const finished = countFinishedSlots(view, service.id);
   return {
     RunningTasks: running,
-    DesiredTasks: (replicated?.Replicas ?? desired) + canaries,
-    CompletedTasks: 0,
+    DesiredTasks: Math.max(0, (replicated?.Replicas ?? desired) + canaries - finished),
+    CompletedTasks: finished,
   };
 }
 

@@ -68,6 +68,7 @@ function describeAction(action: Action): string {
     case "fail-one-off":
     case "remove-one-off":
     case "observe-absences":
+    case "observe-runs-once":
     case "observe-schedule":
       return action.kind;
     default:

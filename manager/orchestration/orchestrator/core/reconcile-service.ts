@@ -22,6 +22,7 @@ import { NO_READY_TIMES, type ReadyTimes } from "./rebalancer/ready-times.js";
 import { fillSlots, NO_REPAIR, repairSlot } from "./repair-slot.js";
 import { planReplicatedSlots } from "./replicated.js";
 import { planJobWithRuns } from "./runs/plan-runs.js";
+import { planRunsOnce } from "./runs-once.js";
 import { type PlanTime, ServiceContext } from "./service-context.js";
 import { groupBySlot, type Slot } from "./slot.js";
 import { removeSlot, type SlotGroup, type SlotPlan } from "./slot-plan.js";
@@ -69,10 +70,11 @@ export function reconcileService(
   const slots = groupBySlot(tasks);
   const limit = historyLimit(view);
   const absences = planAbsences(view, serviceId, time.atMs);
+  const once = planRunsOnce(view, serviceId, slots, time.atMs);
   if (service === undefined)
     return findRecord(view, "one-off", serviceId)
       ? { actions: [{ kind: "remove-one-off" }], timers }
-      : removeService(slots, limit, absences.actions);
+      : removeService(slots, limit, [...absences.actions, ...once.actions]);
   const readySince = trackReady(view, tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
   const special = planByFeature(features, context, timers) ?? planJobWithRuns(context);
@@ -94,11 +96,12 @@ export function reconcileService(
       .map((slot) => repairSlot(slot, group.context))
       .filter((repair) => repair !== NO_REPAIR),
   );
-  const wakes = [absences, update, rebalance, ...repairs]
+  const wakes = [absences, once, update, rebalance, ...repairs]
     .map(({ wakeInMs }) => wakeInMs)
     .filter((ms) => ms !== undefined);
   const planned = [
     ...absences.actions,
+    ...once.actions,
     ...groups.flatMap(({ plan }) => plan.actions),
     ...update.actions,
     ...rebalance.actions,

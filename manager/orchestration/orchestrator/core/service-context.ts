@@ -45,6 +45,7 @@ import {
   type RestartBackOff,
   type RestartDecision,
 } from "./restart.js";
+import { hasRunOnce } from "./runs-once.js";
 import { type Slot, slotKey } from "./slot.js";
 
 /** Time of the plan on both clocks. */
@@ -156,7 +157,7 @@ export class ServiceContext {
    * @param atMs wall clock of the decision
    */
   decideRestart(task: Task, atMs: number): RestartDecision {
-    return this.isCompleted(task)
+    return this.isCompleted(task) || hasRunOnce(this.view, task)
       ? { kind: "finish" }
       : decideRestart(task, this.policyOf(task), atMs, this.backOff);
   }

@@ -27,6 +27,7 @@ import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../../../shared/rollout/core/dependency.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { becomesServer, isLeftOpen } from "../plan/core/runs-once.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { conversionStages } from "./data/conversions.js";
 import { snapshotTime } from "./data/take-snapshot.js";
@@ -176,9 +177,10 @@ function stagedService(view: StoreView, wanted: WantedService, step: ServiceStep
     // An update with the same spec would become the target of the service's own rollback.
     write: step.Do === "keep" && wanted.RegistryAuth === undefined ? "keep" : "put",
     replaces: serviceInOtherMode(view, wanted.Spec)?.id,
-    isForced: step.Forced,
+    isForced: step.Forced || becomesServer(view, wanted),
     createsRevision: createsRevision(step),
     isLongRunning: wanted.IsLongRunning === true,
+    mayRunOnce: isLeftOpen(wanted),
   };
 }
 

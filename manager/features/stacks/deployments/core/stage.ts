@@ -105,6 +105,8 @@ export interface StagedService extends Dependent {
   /** The task template changes, so the new revision records the Git commit. */
   readonly createsRevision?: boolean;
   readonly isLongRunning?: boolean;
+  /** The file leaves it open if the service is a server. A rollback does not say. */
+  readonly mayRunOnce?: boolean;
   /** When the release's snapshot is due at the latest. `before-start`: the old tasks stop first, so it can wait for that. */
   readonly snapshot?: "before-write" | "before-start";
 }

@@ -5,7 +5,7 @@ import type {
   WantedRelease,
   WantedService,
 } from "../../../../../shared/docker-api/deployment.js";
-import type { StackPlan } from "../../../../../shared/docker-api/stack-plan.js";
+import type { StackPlan, StackPlanRequest } from "../../../../../shared/docker-api/stack-plan.js";
 import {
   ClusterError,
   type ErrorCode,
@@ -23,11 +23,13 @@ import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { decodeRegistryAuth } from "../../../../api/registries/stored-auth.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
+import type { StoreView } from "../../../../store/core/view.js";
 import { routeOwners } from "../../../routes/core/claimed-routes.js";
 import { prunedVolumeWarnings } from "../../../volumes/warnings/core/anonymous-volume-warnings.js";
 import { stackContent } from "../../releases/core/stack-content.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
+import { becomesServer } from "./core/runs-once.js";
 import { pooledVolumes } from "./core/snapshots.js";
 import { completeWantedSpec, createsTasks, serviceInOtherMode } from "./core/wanted-spec.js";
 import type { DryRunInput } from "./stack-dry-run.js";
@@ -183,16 +185,24 @@ function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & Stack
       Networks,
       Secrets: Secrets.filter(({ Spec }) => !wasGenerated(Spec?.Name)),
       Configs,
-      Services: services.map(({ DependsOn, RegistryAuth: auth, Spec }) => ({
-        Spec: completeWantedSpec(view, Spec),
-        RestartWith: DependsOn.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
-        LosesLogin: serviceInOtherMode(view, Spec) !== undefined && !decodeRegistryAuth(auth),
-      })),
+      Services: services.map((service) => plannedService(view, service)),
       RemoveLast: hasSwitch(order) ? unused : [],
     },
     { takesVolumes: input.wanted.Detach !== true },
   );
   return { ...plan, ...order };
+}
+
+function plannedService(
+  view: StoreView,
+  wanted: WantedService,
+): NonNullable<StackPlanRequest["Services"]>[number] {
+  const { DependsOn, RegistryAuth: auth, Spec } = wanted;
+  return {
+    Spec: completeWantedSpec(view, Spec, { isForced: becomesServer(view, wanted) }),
+    RestartWith: DependsOn.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
+    LosesLogin: serviceInOtherMode(view, Spec) !== undefined && !decodeRegistryAuth(auth),
+  };
 }
 
 function orderOfWanted({ DependsOn, Spec }: WantedService): [string, string[]] {

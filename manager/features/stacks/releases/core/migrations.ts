@@ -7,6 +7,7 @@ import { isScheduled } from "../../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { mayRunOnce } from "../../../../orchestration/orchestrator/core/runs-once.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releaseRecords } from "../../../../store/records/core/read-releases.js";
 
@@ -23,6 +24,7 @@ export function lifetimeOf(spec: ServiceSpec): Lifetime {
 }
 
 export function presentLifetime(view: StoreView, { frame, id, revision }: Service): Lifetime {
+  if (mayRunOnce(view, id)) return "unknown";
   return lifetimeOf({ ...frame, TaskTemplate: view.revision(id, revision)?.template ?? {} });
 }
 

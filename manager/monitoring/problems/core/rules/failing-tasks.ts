@@ -9,6 +9,7 @@ import {
   nodeHostname,
 } from "../../../../../shared/model/node.js";
 import { hasWorked, PROGRESS_TIMEOUT_MS } from "../../../../../shared/model/release.js";
+import { isRouted } from "../../../../../shared/model/route.js";
 import { isRouter } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
@@ -178,7 +179,13 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
   if (isRouter(service.frame)) return `Find the cause with ${inspectCommand}.`;
   if (kind === "not-restarted")
     return `Find the cause with ${inspectCommand}, and start the service again with \`skep service update --force ${name}\`.`;
-  return adviseRepair(view, service, inspectCommand);
+  const repair = adviseRepair(view, service, inspectCommand);
+  const hasExited = view
+    .tasksOfService(service.id)
+    .some(({ revision, status }) => revision === task.revision && status.state === "complete");
+  return kind === "crashing" && hasExited && !isRouted(service.frame)
+    ? `${repair} If it should run only once, give it \`restart: "no"\`.`
+    : repair;
 }
 
 /** @param inspectCommand the command that shows the cause, between backticks */

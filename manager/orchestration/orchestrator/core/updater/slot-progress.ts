@@ -7,6 +7,7 @@ import { repairTimeMs } from "../../../../../shared/model/readiness.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
+import { hasRunOnce } from "../runs-once.js";
 import type { PlanTime, ServiceContext } from "../service-context.js";
 import { latestTask, type Slot } from "../slot.js";
 import { isUpdateInProgress, type UpdateSettings } from "./update-settings.js";
@@ -41,7 +42,7 @@ export function slotProgress(
   if (task === undefined) return isStarting(slot) ? starting(slot, context) : UNTOUCHED;
   if (!isSettledTask(task) || awaitsSecondTry(task, context)) return starting(slot, context);
   const agoMs = context.time.nowMs - settledMs(task);
-  const failed = hasFailed(task, context.service, rules) && !hasRunOnce(task, slot, context);
+  const failed = hasFailed(task, context.service, rules) && !isMeantToEnd(task, slot, context);
   return { kind: "settled", task, agoMs, failed };
 }
 
@@ -131,7 +132,8 @@ function hasEndedByItself({ status: { state } }: Task): boolean {
  * itself too. A server that exits with 0 at its start replaces a task that was stopped, or still
  * runs.
  */
-function hasRunOnce(task: Task, slot: Slot, context: ServiceContext): boolean {
+function isMeantToEnd(task: Task, slot: Slot, context: ServiceContext): boolean {
+  if (hasRunOnce(context.view, task)) return true;
   if (task.status.state !== "complete" || (context.policyOf(task).Condition ?? "any") === "any")
     return false;
   const former = [...slot.past, ...slot.active].findLast(

@@ -47,9 +47,10 @@ export function rollbackOrder(
       if (lifetime === undefined || (lifetime === "unknown" && !hasWorked(target))) jobs.add(name);
     } else if (
       lifetime === undefined ||
-      (jobs.has(name) && presentLifetime(view, service) !== lifetime)
+      (jobs.has(name) && (lifetime === "repeated" || presentLifetime(view, service) !== lifetime))
     ) {
-      // A former migration that now repeats cannot be restored without running it.
+      // A former migration that now repeats cannot be restored without running it. One that had no `restart`
+      // would be restarted for ever.
       removed.push(service);
     }
   }
