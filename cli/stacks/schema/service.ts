@@ -90,7 +90,7 @@ const configs = fileReferences("/");
 const attachmentFields = struct({
   aliases: texts,
   interface_name: ignored(HOST_ONLY, text),
-  ipv4_address: ignored("tasks get their addresses from the cluster", text),
+  ipv4_address: composeOnly(text, ignored("tasks get their addresses from the cluster", text)),
   ipv6_address: ignored("tasks get their addresses from the cluster", text),
   link_local_ips: ignored("tasks get their addresses from the cluster", texts),
   mac_address: ignored("tasks get their addresses from the cluster", text),

@@ -1,7 +1,10 @@
 /** The networks of a stack as create requests, and the attachments of its services to them. */
 import type { IPAM, NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { NetworkAttachmentConfig } from "../../../shared/docker-api/task-spec.js";
-import { omitUndefined } from "../../omit-undefined.js";
+import { FIXED_ADDRESS_LABEL } from "../../../shared/model/fixed-address.js";
+import { isHostAddress, offsetIn, parseRange } from "../../../shared/model/ip-address.js";
+import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
+import { ComposeFileError } from "../core/problems.js";
 import type { ComposeFile, ComposeNetwork } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { scopedName, stackLabels } from "./stack-names.js";
@@ -11,6 +14,8 @@ const DEFAULT_NETWORK = "default";
 
 /** Every host has these networks, and they do not support aliases. */
 const PREDEFINED = ["host", "none", "bridge", "default"];
+
+type FixedAddress = readonly [service: string, address: string];
 
 export interface StackNetworks {
   readonly created: readonly NetworkCreateRequest[];
@@ -26,7 +31,7 @@ export function stackNetworks(stack: string, model: ComposeFile): StackNetworks 
   return {
     created: definitions
       .filter(([, network]) => network.external !== true)
-      .map(([key, network]) => createRequest(stack, key, network)),
+      .map(([key, network]) => createRequest(stack, key, network, fixedAddressesOn(key, model))),
     external: definitions
       .filter(([, network]) => network.external === true)
       .map(([key, { name = key }]) => name)
@@ -60,7 +65,60 @@ export function attachments(
   return attached.toSorted((a, b) => (a.Target < b.Target ? -1 : 1));
 }
 
-function createRequest(stack: string, key: string, network: ComposeNetwork): NetworkCreateRequest {
+/** @throws ComposeFileError */
+export function fixedAddressLabel(
+  stack: string,
+  [name, service]: readonly [string, ComposeService],
+  model: ComposeFile,
+): Record<string, string> {
+  const entries: string[] = [];
+  for (const [key, attachment] of service.networks ?? []) {
+    const address = attachment?.ipv4_address;
+    if (!address) continue;
+    const problem = addressProblem(name, address, key, model);
+    if (problem !== undefined)
+      throw new ComposeFileError(`${address} ${problem}`, "networks", key, "ipv4_address");
+    entries.push(`${model.networks?.get(key)?.name ?? scopedName(stack, key)}=${address}`);
+  }
+  return entries.length === 0 ? {} : { [FIXED_ADDRESS_LABEL]: entries.toSorted().join() };
+}
+
+/** The managers check the address again, against the network as it exists. */
+function addressProblem(
+  name: string,
+  address: string,
+  key: string,
+  model: ComposeFile,
+): string | undefined {
+  if (!isHostAddress(address) || address.includes(":")) return "is not an IPv4 address";
+  const [first] = fixedAddressesOn(key, model).find(([, other]) => other === address) ?? [name];
+  if (first !== name) return `is also the address of ${first}`;
+  const { external, ipam } = model.networks?.get(key) ?? {};
+  if (external === true) return undefined;
+  const subnets = (ipam?.config ?? []).map(({ subnet = "" }) => subnet);
+  if (subnets.some((subnet) => isInSubnet(address, subnet))) return undefined;
+  return subnets.length === 0
+    ? `needs a subnet in networks.${key}.ipam.config`
+    : `is not in the subnet of network ${key} (${subnets.join(", ")})`;
+}
+
+function fixedAddressesOn(key: string, { services }: ComposeFile): FixedAddress[] {
+  return [...(services ?? [])]
+    .map(([name, { networks }]): FixedAddress => [name, networks?.get(key)?.ipv4_address ?? ""])
+    .filter(([, address]) => address !== "");
+}
+
+function isInSubnet(address: string, subnet: string): boolean {
+  const range = parseRange(subnet);
+  return range !== undefined && offsetIn(range, address) !== undefined;
+}
+
+function createRequest(
+  stack: string,
+  key: string,
+  network: ComposeNetwork,
+  fixed: readonly FixedAddress[],
+): NetworkCreateRequest {
   return omitUndefined({
     Name: network.name ?? scopedName(stack, key),
     Driver: network.driver ?? "overlay",
@@ -69,12 +127,13 @@ function createRequest(stack: string, key: string, network: ComposeNetwork): Net
     Attachable: network.attachable,
     EnableIPv4: network.enable_ipv4,
     EnableIPv6: network.enable_ipv6,
-    IPAM: ipamOf(network),
+    IPAM: ipamOf(network, fixed),
     Labels: stackLabels(stack, network.labels),
   });
 }
 
-function ipamOf({ ipam }: ComposeNetwork): IPAM | undefined {
+/** Fixed addresses are reserved, so that no host or task gets one before its service is deployed. */
+function ipamOf({ ipam }: ComposeNetwork, fixed: readonly FixedAddress[]): IPAM | undefined {
   if (ipam === undefined) return undefined;
   return omitUndefined({
     Driver: ipam.driver,
@@ -84,7 +143,12 @@ function ipamOf({ ipam }: ComposeNetwork): IPAM | undefined {
         Subnet: subnet,
         IPRange: ip_range,
         Gateway: gateway,
-        AuxiliaryAddresses: aux_addresses && Object.fromEntries(aux_addresses),
+        AuxiliaryAddresses: undefinedIfEmpty(
+          Object.fromEntries([
+            ...(aux_addresses ?? []),
+            ...fixed.filter(([, address]) => isInSubnet(address, subnet ?? "")),
+          ]),
+        ),
       }),
     ),
   });

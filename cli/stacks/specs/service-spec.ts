@@ -24,7 +24,7 @@ import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
 import { mountOf } from "./mounts.js";
-import { attachments } from "./networks.js";
+import { attachments, fixedAddressLabel } from "./networks.js";
 import { withComposeOptions } from "./options.js";
 import { addressLabel, publishedPorts } from "./ports.js";
 import { routeLabel } from "./routes.js";
@@ -70,6 +70,7 @@ export function serviceSpec(
       ...settingLabels(service, "service"),
       ...routeLabel(stack, service, context.model),
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
+      ...fixedAddressLabel(stack, [name, service], context.model),
       [IMAGE_LABEL]: image,
     },
     TaskTemplate: withComposeOptions(task, service, context.readText),

@@ -22,12 +22,14 @@ export class AddressPool {
   readonly #allocated = new Set<number>();
   readonly #cooldowns = new Cooldowns<number>();
   readonly #reserved = new Set<number>();
+  /** The auxiliary addresses of the network's spec, which are allocated only on request. */
+  readonly #auxiliary = new Set<number>();
   /** The addresses that users have requested outside of the range for automatic allocation. */
   readonly #outsideRange = new Set<number>();
   readonly #whole: Bounds;
   #next: number;
 
-  constructor({ cidr, range, gateway }: NetworkSubnet) {
+  constructor({ cidr, range, gateway }: NetworkSubnet, auxiliary: readonly string[] = []) {
     this.cidr = cidr;
     this.#subnet = rangeOf(cidr);
     this.family = this.#subnet.family;
@@ -42,7 +44,12 @@ export class AddressPool {
     const reserved = gateway === undefined ? undefined : this.#offset(gateway);
     if (reserved !== undefined && reserved >= first && reserved <= last)
       this.#reserved.add(reserved);
-    this.size = last - first + 1 - this.#reserved.size;
+    for (const address of auxiliary) {
+      const offset = this.#offset(address);
+      if (offset !== undefined && offset !== reserved && this.#isAutomatic(offset))
+        this.#auxiliary.add(offset);
+    }
+    this.size = last - first + 1 - this.#reserved.size - this.#auxiliary.size;
   }
 
   /** Number of addresses that are neither allocated nor in cooldown. */
@@ -121,7 +128,8 @@ export class AddressPool {
       if (
         this.#allocated.has(offset) ||
         this.#cooldowns.has(offset, nowMs) ||
-        this.#reserved.has(offset)
+        this.#reserved.has(offset) ||
+        this.#auxiliary.has(offset)
       )
         continue;
       this.#allocated.add(offset);
@@ -146,7 +154,7 @@ export class AddressPool {
   }
 
   #isAutomatic(offset: number): boolean {
-    return offset >= this.#first && offset <= this.#last;
+    return offset >= this.#first && offset <= this.#last && !this.#auxiliary.has(offset);
   }
 
   #offset(address: string): number | undefined {

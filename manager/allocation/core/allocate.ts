@@ -31,6 +31,7 @@ import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Change } from "../../store/core/change.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
+import { type Allocated, allocateVips, hasFixedAddresses } from "./allocate-vips.js";
 import type { AllocatedResources } from "./allocated-resources.js";
 import type { AllocationKey } from "./pending-allocations.js";
 import { DYNAMIC_PORT_MAX, DYNAMIC_PORT_MIN, isMeshPort } from "./port-pool.js";
@@ -111,7 +112,9 @@ function allocateService(allocation: AllocationContext, id: ServiceId): Allocati
   const service = allocation.view.service(id);
   if (service === undefined) return SETTLED;
   const endpoint = endpointOf(allocation, service);
-  const outcome = endpoint?.error === undefined ? "settled" : "blocked";
+  const isComplete =
+    endpoint?.error === undefined && hasFixedAddresses(allocation.view, service, endpoint);
+  const outcome = isComplete ? "settled" : "blocked";
   if (canonicalText(endpoint ?? null) === canonicalText(service.endpoint ?? null))
     return { outcome };
   const allocated = endpoint === undefined ? {} : { endpoint };
@@ -259,7 +262,7 @@ function endpointOf(allocation: AllocationContext, service: Service): ServiceEnd
   const ports = allocatePorts(allocation, service, requested);
   const alias = primaryAlias(service.frame, view.revision(service.id, service.revision)?.template);
   const hasVips = mode !== "dnsrr" || alias?.kind === "own";
-  const vips = allocateVips(allocation, hasVips ? networks : [], service.endpoint?.vips);
+  const vips = allocateVips(allocation, hasVips ? networks : [], service.endpoint?.vips, service);
   // A leader of an earlier release accepts the settings as plain labels.
   const canStore = (): boolean =>
     service.endpoint?.primaryVips !== undefined || isReadableByManagers(view, PRIMARY_FORMAT);
@@ -275,31 +278,6 @@ function endpointOf(allocation: AllocationContext, service: Service): ServiceEnd
     ...(aliasVips.allocated.length > 0 && { primaryVips: aliasVips.allocated }),
     ...(error !== undefined && { error }),
   };
-}
-
-interface Allocated<T> {
-  readonly allocated: readonly T[];
-  readonly error?: string;
-}
-
-function allocateVips(
-  { resources, nowMs }: AllocationContext,
-  networks: readonly Network[],
-  before: readonly NetworkAddresses[] = [],
-): Allocated<NetworkAddresses> {
-  const present = new Map(before.map((vip) => [vip.networkId, vip]));
-  const allocated: NetworkAddresses[] = [];
-  for (const network of networks) {
-    const own = present.get(network.id);
-    if (own !== undefined) {
-      allocated.push(own);
-      continue;
-    }
-    const result = resources.allocate(network, "service", nowMs);
-    if (result.kind === "failed") return { allocated, error: result.reason };
-    allocated.push({ networkId: network.id, addresses: result.addresses });
-  }
-  return { allocated };
 }
 
 /** An automatically chosen port is kept while the service does not specify one. */

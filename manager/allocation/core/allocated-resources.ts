@@ -133,17 +133,30 @@ export class AllocatedResources {
     const known = new Set(pools.map(({ cidr }) => cidr));
     const added = network.subnets.filter(({ cidr }) => !known.has(cidr));
     if (added.length === 0 && pools.length > 0) return;
-    this.#pools.set(network.id, [...pools, ...added.map((subnet) => new AddressPool(subnet))]);
+    const auxiliary = (network.spec.IPAM?.Config ?? []).flatMap(({ AuxiliaryAddresses = {} }) =>
+      Object.values(AuxiliaryAddresses),
+    );
+    const created = added.map((subnet) => new AddressPool(subnet, auxiliary));
+    this.#pools.set(network.id, [...pools, ...created]);
   }
 
-  /** Allocates one address per address family of the network. */
-  allocate(network: Network, requester: Requester, nowMs: number): AllocationResult {
+  /**
+   * Allocates one address per address family of the network.
+   * @param held addresses that the requester has already. Their families get no other.
+   */
+  allocate(
+    network: Network,
+    requester: Requester,
+    nowMs: number,
+    held: readonly string[] = [],
+  ): AllocationResult {
     this.addNetwork(network);
     const pools = this.#pools.get(network.id) ?? [];
     const reserved = this.#reservedForNodes(network.id, requester);
     const chosen: AddressPool[] = [];
     for (const family of new Set(pools.map((pool) => pool.family))) {
       const familyPools = pools.filter((pool) => pool.family === family);
+      if (held.some((address) => familyPools.some((pool) => pool.contains(address)))) continue;
       const open = familyPools.filter((pool) => pool.freeCount(nowMs) > reserved);
       const [first] = open;
       if (first === undefined)
@@ -189,6 +202,13 @@ export class AllocatedResources {
     }
     this.#countUncommitted(network.id, 1);
     return { kind: "allocated", addresses: allocated };
+  }
+
+  /** Allocates the fixed address of a service. @returns false if it is not free */
+  allocateFixed(network: Network, address: string): boolean {
+    this.addNetwork(network);
+    const pools = this.#pools.get(network.id) ?? [];
+    return pools.some((pool) => pool.allocateSpecific(address) === "allocated");
   }
 
   /** Releases addresses of a task that were allocated but never committed. */

@@ -14,6 +14,7 @@ import { withCurrentFiles } from "../lookup/core/file-kind.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/checks/check-engines.js";
+import { checkFixedAddresses } from "./core/checks/check-fixed-addresses.js";
 import { checkPrimaryAliases } from "./core/checks/check-primary.js";
 import { checkService } from "./core/checks/check-service.js";
 import { checkMinAvailable } from "./core/min-available.js";
@@ -51,6 +52,7 @@ export function createChange(
   checkMinAvailable(view, spec.frame);
   const complete = withResolvedReferences(view, spec);
   checkPrimaryAliases(view, id, complete);
+  checkFixedAddresses(view, id, complete);
   return planServiceCreate(view, id, complete, authorship);
 }
 
@@ -65,6 +67,7 @@ export function updateChange(
   checkMinAvailable(view, spec.frame, service.frame, planned);
   const { frame, template } = withResolvedReferences(view, spec);
   checkPrimaryAliases(view, service.id, { frame, template });
+  checkFixedAddresses(view, service.id, { frame, template });
   const change = planServiceUpdate(view, service, { frame, template }, planned);
   if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
   if (change.newRevision === undefined) return change;

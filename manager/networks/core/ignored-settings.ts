@@ -12,14 +12,11 @@ export function ignoredSettings({
   Labels,
   Options: options = {},
 }: NetworkCreateRequest): string {
-  const { Config = [], Driver = "", Options = {} } = IPAM;
+  const { Driver = "", Options = {} } = IPAM;
   const isSet = {
     "the configuration of another network": (ConfigFrom?.Network ?? "") !== "",
     "the IPAM driver": !["", "default"].includes(Driver),
     "options of the IPAM driver": Object.keys(Options).length > 0,
-    "auxiliary addresses": Config.some(
-      ({ AuxiliaryAddresses = {} }) => Object.keys(AuxiliaryAddresses).length > 0,
-    ),
   };
   const ignored = [
     ...Object.entries(isSet)

@@ -6,7 +6,7 @@ import { failCrashingServices, justDeployed, observed, type ServiceState } from 
 
 function taskOf(state: string, second = 1): Task {
   const CreatedAt = `2026-01-01T00:00:0${second}Z`;
-  const DesiredState = state === "running" ? "running" : "shutdown";
+  const DesiredState = ["ready", "running"].includes(state) ? state : "shutdown";
   return { ID: `t${second}`, Slot: 1, CreatedAt, DesiredState, Status: { State: state } } as Task;
 }
 
@@ -30,7 +30,8 @@ describe("a service whose tasks end by themselves", () => {
   test.each([
     ["none", [taskOf("complete")], "converged"],
     ["on-failure", [taskOf("complete")], "converged"],
-    ["any", [taskOf("complete")], "deployed"],
+    ["any", [taskOf("complete"), taskOf("ready", 2)], "deployed"],
+    ["any", [taskOf("complete")], "converged"],
     ["none", [taskOf("failed")], "failed"],
     ["none", [taskOf("rejected")], "failed"],
     ["on-failure", [taskOf("failed")], "deployed"],
@@ -51,7 +52,7 @@ describe("a service whose tasks end by themselves", () => {
       Version: { Index: 1 },
       Spec: { Mode: { Replicated: { Replicas: 1 } } },
     } as Service;
-    const tasks = [1, 2, 3].map((second) => taskOf("complete", second));
+    const tasks = [...[1, 2, 3].map((second) => taskOf("complete", second)), taskOf("ready", 4)];
     const state = observed(
       justDeployed(undefined, { isLongRunning }),
       { service, tasks, liveNodes: new Set() },

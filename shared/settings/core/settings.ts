@@ -9,6 +9,7 @@ import type { Group, Setting } from "../../model/settings/setting.js";
 import { AVAILABILITY } from "../../model/settings/table/availability.js";
 import { BACKUP } from "../../model/settings/table/backup.js";
 import { CANARY } from "../../model/settings/table/canary.js";
+import { FIXED_ADDRESS } from "../../model/settings/table/fixed-address.js";
 import { NODE } from "../../model/settings/table/node.js";
 import { OPTION } from "../../model/settings/table/option.js";
 import { PRIMARY } from "../../model/settings/table/primary.js";
@@ -41,6 +42,7 @@ export const GROUPS: readonly Group[] = [
   AVAILABILITY,
   ...SHARED_FEATURES.flatMap(({ settings = [] }) => settings),
   PUBLISH,
+  FIXED_ADDRESS,
   VOLUMES,
   ANONYMOUS_VOLUMES,
   DIRECTORIES,

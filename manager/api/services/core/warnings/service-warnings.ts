@@ -12,6 +12,7 @@ import { labelWarnings } from "../../../../../shared/settings/core/check-labels.
 import type { StoreView } from "../../../../store/core/view.js";
 import type { ServiceRules } from "../../../core/service-rules.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
+import { fixedAddressWarnings } from "../checks/check-fixed-addresses.js";
 import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
 import { runWarnings } from "../checks/check-runs.js";
@@ -33,6 +34,7 @@ export function serviceWarnings(
     ...templateWarnings(template),
     ...sharedPathWarnings(service, template),
     ...portWarnings(view, service),
+    ...fixedAddressWarnings(view, service, template),
     ...minimumWarnings(service),
     ...canaryWarnings(view, service),
     ...readinessWarnings(view, service, template),
