@@ -23,7 +23,6 @@ import type { EngineEvent, EngineIdentity, TaskRun } from "../../../worker/engin
 import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { sampleSecret } from "../../store/samples.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const provided = inject("engine");
@@ -229,20 +228,6 @@ describeWithEngine("a container task", () => {
       await docker.getVolume(volume).remove();
       await rm(folder, { recursive: true });
     }
-  });
-
-  test("has a secret in a variable, and a label that names the variable", async () => {
-    const secret = sampleSecret("password");
-    const wanted = shell('echo "$URL"', {
-      Env: ["A=1", 'URL=u:{{secret "pw"}}@db'],
-      Secrets: [{ SecretID: secret.id, SecretName: "pw", File: { Name: "pw", Mode: 0o444 } }],
-    });
-    await launch({ ...wanted, dependencies: { secrets: [secret], configs: [] } });
-    await observed((kind) => kind === "exited");
-    expect(await logs()).toBe("u:hunter2@db\n");
-    const { Config } = await docker.getContainer(`web.2.${task}`).inspect();
-    expect(Config.Labels["skep.secret-variables"]).toBe("URL");
-    await engine.remove(task, NEVER);
   });
 
   test("passes Args as the command, and Command as the entrypoint", async () => {

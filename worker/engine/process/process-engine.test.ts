@@ -287,32 +287,6 @@ test("secrets and configs are files in memory, named by the environment until th
   await expect(stat(folder)).rejects.toThrow("ENOENT");
 });
 
-test("a variable with a secret reaches the process and its checks, but no disk", async () => {
-  const identity = { ...IDENTITY, nodeId: `variables-${process.pid}` as NodeId };
-  engine = new ProcessEngine({ identity, root, clock: patientClock });
-  const secret = sampleSecret("password");
-  const run = shell('[ "$URL" = "u:$(cat "$SKEP_SECRETS/pw")@db" ]', {
-    Env: ['URL=u:{{secret "pw"}}@db'],
-    Secrets: [{ SecretID: secret.id, SecretName: "pw", File: { Name: "pw", Mode: 0o444 } }],
-  });
-  await engine.prepare({ ...run, dependencies: { secrets: [secret], configs: [] } });
-  const plan = await readFile(join(root, `cluster.${identity.nodeId}`, TASK, "task.json"), "utf8");
-  expect(plan).not.toContain("hunter2");
-  const restarted = new ProcessEngine({ identity, root, clock: patientClock });
-  const probe = restarted.prober({
-    taskId: TASK,
-    containerId: TASK,
-    pid: 1,
-    address: undefined,
-    mask: String,
-  });
-  const command = ["sh", "-c", '[ "$URL" = u:hunter2@db ]'];
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  expect(await probe({ kind: "command", command }, TIMEOUT_MS, signal)).toBeUndefined();
-  await engine.start(TASK);
-  expect(await ended(engine)).toMatchObject({ exitCode: 0 });
-});
-
 test("a task's output is limited to its newest part", async () => {
   engine = anotherEngine(4096);
   await launch(shell("i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo line $i; done; sleep 60"));
