@@ -23,6 +23,7 @@ import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
 import type { ClusterImages } from "../../worker/images/cluster-images.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { NetworkPlane } from "../../worker/network/network-plane.js";
+import { ProjectMounts } from "../../worker/volumes/mounts/project-mounts.js";
 import { HostPool } from "../../worker/volumes/pool/host-pool.js";
 import { VolumeEngine } from "../../worker/volumes/volume-engine.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
@@ -108,7 +109,7 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
     pulledImages,
     clusterImages: host.clusterImages,
     volumes,
-    provider: pool.tasks,
+    provider: createProvider(host, volumeClient, pool),
     clock,
     logger,
     ...(plane && { plane }),
@@ -124,6 +125,11 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
     confiner: host.confiner,
     ...(engine.attached && { attachedContainers: engine.attached }),
   };
+}
+
+function createProvider(host: EngineHost, client: EngineClient, pool: HostPool): ProjectMounts {
+  const engine = new VolumeEngine(client, host.identity.nodeId, { confiner: host.confiner });
+  return new ProjectMounts({ pool: pool.tasks, engine, logger: host.logger });
 }
 
 function createPool(host: EngineHost, client: EngineClient, list: VolumeList): HostPool {

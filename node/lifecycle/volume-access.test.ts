@@ -50,6 +50,8 @@ beforeEach(async () => {
   node = {
     removeLeftovers: () => Promise.resolve(),
     copy: ({ from }) => Promise.reject(new NotFoundError("volume", from)),
+    findPath: (path) => Promise.reject(new NotFoundError("path", path)),
+    import: (_volume, path) => Promise.reject(new NotFoundError("path", path)),
     remove: (name) => Promise.reject(new NotFoundError("volume", name)),
     async *read() {
       try {

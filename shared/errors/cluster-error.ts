@@ -61,6 +61,7 @@ export type ObjectKind =
   | "config"
   | "revision"
   | "volume"
+  | "path"
   | "operation"
   | "image"
   | "open problem"

@@ -4,6 +4,7 @@
  */
 import type { HealthConfig } from "../docker-api/container-spec.js";
 import type { Mount } from "../docker-api/mount.js";
+import { isFileMount } from "./volumes/file-volumes.js";
 
 export interface EngineFeature {
   readonly what: string;
@@ -27,6 +28,8 @@ const ENGINE_OF_API: Readonly<Record<number, string>> = {
 /** Earlier release numbers are those of other engines, which count differently. */
 const DOCKER_MAJOR_MIN = 17;
 
+export const SUBPATH_API_MINOR = 45;
+
 interface MountFeature extends EngineFeature {
   /** A task must not run without the option: it would get another directory, or a writable one. */
   readonly isEssential: boolean;
@@ -42,9 +45,10 @@ const MOUNT_FEATURES: readonly MountFeature[] = [
   },
   {
     what: "a volume subpath",
-    apiMinor: 45,
+    apiMinor: SUBPATH_API_MINOR,
     isEssential: true,
-    isUsed: ({ VolumeOptions: volume }) => (volume?.Subpath ?? "") !== "",
+    // Agents mount the file of a file volume themselves.
+    isUsed: (mount) => (mount.VolumeOptions?.Subpath ?? "") !== "" && !isFileMount(mount),
   },
   {
     what: "a tmpfs mount with options",

@@ -8,16 +8,21 @@ import { type ContainerOptions, privilegedOption } from "./container-options.js"
  * first to read this format.
  */
 const OPTIONS_FORMAT = 5;
+/** The agents that read this format know the option `settings`. */
+const SETTINGS_FORMAT = 11;
 
 /** @returns what the node lacks, as a noun; undefined if it can run the task */
 export function missingSupport(
-  { ContainerOptions: support }: NodeDescription,
+  { ContainerOptions: support, Release }: NodeDescription,
   options: ContainerOptions,
 ): string | undefined {
   const names = Object.keys(options);
   if (names.length === 0) return undefined;
   if (support === undefined)
     return `support for ${names.join(", ")} (it needs Docker and Skep 0.3.0 or later)`;
+  // An agent asks without its own release.
+  if (options.settings !== undefined && (Release?.StateFormat ?? SETTINGS_FORMAT) < SETTINGS_FORMAT)
+    return "support for settings in volumes (it needs a release of Skep after 0.5.0)";
   const { Devices = [], Privileged = false, Runtimes = [] } = support;
   const { devices = [], gpus, runtime } = options;
   const privileged = privilegedOption(options);

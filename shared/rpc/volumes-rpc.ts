@@ -16,6 +16,7 @@ export interface NewVolume {
   readonly slot: string;
   /** The value of `VOLUME_RESTORED_LABEL`. It is empty if the volume gets no such label. */
   readonly restoredAt: string;
+  readonly labels?: Labels;
 }
 
 export interface VolumeCopy extends NewVolume {
@@ -32,6 +33,13 @@ export type VolumeRequest =
   /** Only managers of earlier releases ask for this. */
   | ({ readonly kind: "copy-of" } & VolumeCopy)
   | { readonly kind: "remove"; readonly name: string };
+
+/** The orders about a path of the host. */
+export type PathOrder =
+  /** It fails with `not-found` if the host lacks the path. */
+  | { readonly kind: "find-path"; readonly path: string }
+  /** Creates a volume with the content of a directory of the host. */
+  | ({ readonly kind: "import"; readonly path: string } & NewVolume);
 
 /** The source's half of a `CopyOrder` between two nodes. */
 export interface SendOrder {
@@ -59,6 +67,7 @@ export type DiskOrder = Exclude<NodeOrder, HoldOrder | StandbyOrder> | ReceiveOr
 export type VolumeOrder =
   | DiskOrder
   | HoldOrder
+  | PathOrder
   | StandbyOrder
   | VolumeRequest
   | { readonly kind: "content"; readonly bytes: Uint8Array }
@@ -154,7 +163,11 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
     case "read":
       return { read: { name: order.name, unused: order.unused } };
     case "write":
-      return { write: { name: order.name, slot: order.slot, restoredAt: order.restoredAt } };
+      return { write: order };
+    case "find-path":
+      return { findPath: order };
+    case "import":
+      return { importDirectory: order };
     case "copy-of": {
       const { from: copyOf, name, replacesOriginal = false, restoredAt, slot } = order;
       return { write: { name, slot, restoredAt, copyOf, replacesOriginal } };
@@ -195,16 +208,21 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
 }
 
 function orderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrder {
-  const { content, end, hold, read, remove, write } = order;
+  const { content, end, findPath, hold, importDirectory, read, remove, write } = order;
   if (isSet(read)) return { kind: "read", name: read.name, unused: read.unused };
   if (isSet(write)) {
-    const { copyOf: from, name, replacesOriginal, restoredAt, slot } = write;
-    const volume = { name, slot, restoredAt };
+    const { copyOf: from, labels, name, replacesOriginal, restoredAt, slot } = write;
+    const volume = { name, slot, restoredAt, ...(Object.keys(labels).length > 0 && { labels }) };
     return from === ""
       ? { kind: "write", ...volume }
       : { kind: "copy-of", from, replacesOriginal, ...volume };
   }
   if (isSet(remove)) return { kind: "remove", name: remove.name };
+  if (isSet(findPath)) return { kind: "find-path", path: findPath.path };
+  if (isSet(importDirectory)) {
+    const { labels, name, path } = importDirectory;
+    return { kind: "import", name, path, labels, slot: "", restoredAt: "" };
+  }
   if (isSet(end)) return { kind: "end" };
   if (isSet(content)) return { kind: "content", bytes: content };
   if (isSet(hold)) {

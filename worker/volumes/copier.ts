@@ -14,6 +14,7 @@ import {
   type Side,
 } from "./core/rsync.js";
 import type { DiskGuard } from "./disk-guard/disk-guard.js";
+import { directoryMount } from "./host-paths.js";
 import { runScript } from "./host-script.js";
 import { withPipes } from "./script-pipes.js";
 import { type VolumeEngine, volumeMount } from "./volume-engine.js";
@@ -50,6 +51,14 @@ export class Copier {
     return guard.whileRoom("the copy", (until) => this.#copy(run, until), signal);
   }
 
+  /** Copies a directory of the host into a volume. @throws as `run` */
+  import(path: string, to: string, signal: AbortSignal): Promise<void> {
+    const mounts = [directoryMount(path, PATHS.source), volumeMount(to, PATHS.target, "write")];
+    const copy = (until: AbortSignal): Promise<void> =>
+      this.#rsync("both", mounts, { pass: "last" }, until);
+    return this.#options.guard.whileRoom("the copy", copy, signal);
+  }
+
   removeLeftovers(): Promise<void> {
     return rm(this.#options.directory, { recursive: true, force: true });
   }
@@ -71,7 +80,7 @@ export class Copier {
   async #rsync(
     side: Side,
     Mounts: MountSettings[],
-    { onProgress, pass }: CopyRun,
+    { onProgress, pass }: Pick<CopyRun, "onProgress" | "pass">,
     signal: AbortSignal,
   ): Promise<void> {
     const { engine, hostname } = this.#options;

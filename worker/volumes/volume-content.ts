@@ -45,6 +45,7 @@ import {
 import type { EngineIdentity } from "../engine/engine.js";
 import type { Copier } from "./copier.js";
 import type { DiskGuard } from "./disk-guard/disk-guard.js";
+import { checkUnwritten, findPath } from "./host-paths.js";
 import { OrderQueue } from "./order-queue.js";
 import type { HostPool } from "./pool/host-pool.js";
 import {
@@ -143,6 +144,21 @@ export class VolumeContent {
     await this.#queue.run([from, volume.name], copy, signal);
   }
 
+  /** @throws NotFoundError if the host lacks the path */
+  findPath(path: string, signal: AbortSignal): Promise<void> {
+    return findPath(this.#engine, path, signal);
+  }
+
+  /** Creates a volume with the content of a directory of the host. @throws as `write` */
+  async import(volume: NewVolume, path: string, signal: AbortSignal): Promise<void> {
+    await this.findPath(path, signal);
+    await checkUnwritten(this.#engine, path, signal);
+    await this.#create(volume, {}, signal, async () => {
+      await this.#options.copier.import(path, volume.name, signal);
+      await checkUnwritten(this.#engine, path, signal);
+    });
+  }
+
   /** This also removes the containers of ended tasks that have the volume. @throws as `read` */
   async remove(name: string, signal: AbortSignal): Promise<void> {
     const remove = async (until: AbortSignal): Promise<void> => {
@@ -172,7 +188,7 @@ export class VolumeContent {
   }
 
   async #create(
-    { name, restoredAt, slot }: NewVolume,
+    { labels: given, name, restoredAt, slot }: NewVolume,
     inherited: Labels,
     signal: AbortSignal,
     fill: (container: string) => Promise<void>,
@@ -180,6 +196,7 @@ export class VolumeContent {
     if (await this.#exists(name, signal)) throw new AlreadyExistsError("volume", name);
     const labels = {
       ...inherited,
+      ...given,
       [VOLUME_COPY_LABEL]: newId(this.#options.random),
       ...(slot !== "" && { [VOLUME_SLOT_LABEL]: slot }),
       ...(restoredAt !== "" && { [VOLUME_RESTORED_LABEL]: restoredAt }),

@@ -54,7 +54,10 @@ interface Exchange {
 }
 
 export interface VolumeServerOptions {
-  readonly content: Pick<VolumeContent, "read" | "write" | "copy" | "remove" | "removeLeftovers">;
+  readonly content: Pick<
+    VolumeContent,
+    "copy" | "findPath" | "import" | "read" | "remove" | "removeLeftovers" | "write"
+  >;
   readonly copies: Pick<VolumeCopies, "carryOut" | "finishRenames">;
   readonly holds: VolumeHolds;
   /** Absent if the host replicates no volumes. */
@@ -151,6 +154,12 @@ export class VolumeServer {
           return undefined;
         case "remove":
           await content.remove(order.name, stream.ended);
+          return undefined;
+        case "find-path":
+          await content.findPath(order.path, stream.ended);
+          return undefined;
+        case "import":
+          await content.import(order, order.path, stream.ended);
           return undefined;
         case "hold":
           holds.hold(order);

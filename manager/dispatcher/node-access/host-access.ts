@@ -11,6 +11,7 @@ import { isZero } from "../../../shared/model/comparable-spec.js";
 import { AGENT_MARKS } from "../../../shared/model/settings/marks.js";
 import { valueForAdmins } from "../../../shared/model/settings/setting.js";
 import { OPTION } from "../../../shared/model/settings/table/option.js";
+import { isFileMount, isFileVolumeName } from "../../../shared/model/volumes/file-volumes.js";
 import { isReservedVolumeName } from "../../../shared/model/volumes/local-volumes.js";
 
 /** Capabilities that containers have without asking for them. */
@@ -70,15 +71,14 @@ function accessByLogDriver({ LogDriver: driver = {} }: TaskSpec): string | undef
   return local && `log with ${local[0]}, which names a file of the host`;
 }
 
-function accessByMount({
-  Type: type = "bind",
-  Source: source = "",
-  VolumeOptions: options,
-}: Mount): string | undefined {
+function accessByMount(mount: Mount): string | undefined {
+  const { Type: type = "bind", Source: source = "", VolumeOptions: options } = mount;
   if (!CONTAINED_MOUNTS.includes(type)) return `mount ${source} of the host`;
   // A scratch copy has the content of a backup, or becomes the current copy.
   if (type === "volume" && isReservedVolumeName(source))
     return `mount ${source}, a copy that Skep has set aside`;
+  if (type === "volume" && isFileVolumeName(source) && !isFileMount(mount))
+    return `mount more than the file of ${source}`;
   const { Name: driver = "", Options: driverOptions = {} } = options?.DriverConfig ?? {};
   // With options, the driver `local` mounts any folder or device.
   const isPlain = ["", "local"].includes(driver) && Object.keys(driverOptions).length === 0;

@@ -16,6 +16,7 @@ import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
+import { isFileVolumeName } from "../../../shared/model/volumes/file-volumes.js";
 import {
   isReservedVolumeName,
   localVolumes,
@@ -254,6 +255,8 @@ function filledSource({ Source, Type }: Mount, values: PlaceholderValues): strin
     throw new InvalidArgumentError(
       `placeholders cannot name ${name}, a copy that Skep has set aside`,
     );
+  if (Type === "volume" && isFileVolumeName(name) && !isFileVolumeName(Source))
+    throw new InvalidArgumentError(`placeholders cannot name ${name}, the volume of a single file`);
   return name;
 }
 

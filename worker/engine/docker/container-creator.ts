@@ -119,7 +119,8 @@ export class ContainerCreator {
     given: ContainerConfig,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
-    const provided = (await this.provider?.beforeCreate(template, given, signal)) ?? given;
+    const provided =
+      (await this.provider?.beforeCreate({ taskId, template }, given, signal)) ?? given;
     const config =
       (await this.#volumes?.anonymous?.mountIn(provided, inheritedVolumes, signal)) ?? provided;
     try {

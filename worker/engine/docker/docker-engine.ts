@@ -242,7 +242,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async start(taskId: TaskId, signal: AbortSignal): Promise<TaskObservation> {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
-    await this.#creator.provider?.beforeStart(containerId, signal);
+    await this.#creator.provider?.beforeStart(taskId, containerId, signal);
     try {
       const container = dockerodeOf(this.#client, signal).getContainer(containerId);
       const start = async (): Promise<void> => {
@@ -288,6 +288,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async remove(taskId: TaskId, signal: AbortSignal): Promise<void> {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId !== undefined) await this.#creator.remove(taskId, containerId, signal);
+    this.#creator.provider?.forget?.(taskId);
     await this.#files.remove(taskId);
     await this.#networks?.plane.removeTask(taskId);
     await this.#networks?.pruneIfNeeded(signal);

@@ -5,13 +5,14 @@ import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { AlreadyExistsError, ClusterError } from "../../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { TaskTemplate } from "../../../shared/model/assignment.js";
+import type { TaskId } from "../../../shared/model/ids.js";
 import { standbyPolicyOf } from "../../../shared/model/standby/standby-policy.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { freezerGroup } from "../../engine/core/freezer-group.js";
 import { pooledPlace } from "../../engine/core/pooled-options.js";
 import type { ContainerConfig } from "../../engine/docker/container-config.js";
-import type { VolumeProvider } from "../../engine/docker/volume-provider.js";
+import type { ProvidedTask, VolumeProvider } from "../../engine/docker/volume-provider.js";
 import type { VolumeEngine } from "../volume-engine.js";
 import type { PoolMount } from "./pool-mount.js";
 import type { NewCopy, PooledCopies } from "./pooled-copies.js";
@@ -37,7 +38,7 @@ export class TaskVolumes implements VolumeProvider {
   }
 
   async beforeCreate(
-    template: TaskTemplate,
+    { template }: ProvidedTask,
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<ContainerConfig> {
@@ -53,7 +54,7 @@ export class TaskVolumes implements VolumeProvider {
     return { ...config, HostConfig: { ...host, CgroupParent } };
   }
 
-  async beforeStart(containerId: string, signal: AbortSignal): Promise<void> {
+  async beforeStart(_taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     const { engine, mount } = this.#options;
     if (mount.attached !== undefined || !mount.exists) return;
     const container = dockerodeOf(engine.client, signal).getContainer(containerId);

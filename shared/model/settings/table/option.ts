@@ -92,6 +92,15 @@ export const OPTION = group(
       key: "volumes.bind.selinux",
       hasOwnNotation: true,
     },
+    settings: {
+      summary:
+        "Write the configs and secrets at these targets into the volumes at these targets, unless a task has changed them",
+      syntax: jsonList(matching(/^\/[^\n]+$/, "an absolute path")),
+      role: "operator",
+      flag: "mount",
+      key: "volumes",
+      hasOwnNotation: true,
+    },
     "shm-size": {
       summary: "Size of /dev/shm",
       syntax: { ...matching(/^[1-9]\d{0,14}$/, "a number of bytes"), notation: "bytes" },

@@ -1,0 +1,98 @@
+// The script runs here on directories of this machine, as it does in a helper on a volume.
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { chmodSync, existsSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { ProjectFolder } from "../../../test/project-folder.js";
+import { describeIf } from "../../../test/setup/requirements.js";
+import { mergeScript, type VolumeShape } from "./core/merge-script.js";
+
+function volumeWith(files: Record<string, string>, shape: VolumeShape = "directory") {
+  const volume = new ProjectFolder({ other: "of a task", ...files });
+  const shipped = new ProjectFolder({});
+  onTestFinished(() => [volume, shipped].forEach((folder) => folder[Symbol.dispose]()));
+  const pathOf = (path: string) => join(volume.path, path);
+  return {
+    pathOf,
+    write: (path: string, text: string) => volume.write(path, text),
+    read: (path: string) =>
+      existsSync(pathOf(path)) ? readFileSync(pathOf(path), "utf8") : undefined,
+    /** @returns the script's output */
+    ship(settings: Record<string, string>, mode = 0o444) {
+      const listed = Object.entries(settings).map(([path, text], index) => {
+        rmSync(join(shipped.path, String(index)), { force: true });
+        shipped.write(String(index), text, mode);
+        const sha256 = createHash("sha256").update(text).digest("hex");
+        return { path, source: String(index), sha256 };
+      });
+      const paths = { volume: volume.path, shipped: shipped.path };
+      const { args, text } = mergeScript(shape, listed, paths);
+      return execFileSync("sh", ["-c", text, "sh", ...args], { encoding: "utf8", stdio: "pipe" });
+    },
+  };
+}
+
+describeIf(
+  "settings in a volume",
+  process.platform === "linux" ? undefined : "hosts run Linux",
+  () => {
+    test("arrive, change and go, and the files of tasks stay", () => {
+      const volume = volumeWith({ "a.conf": "1" });
+      chmodSync(volume.pathOf("a.conf"), 0o660);
+      volume.ship({ "a.conf": "1", "-n/in ner/*.sh": "x" }, 0o555);
+      expect(statSync(volume.pathOf("-n/in ner/*.sh")).mode & 0o777).toBe(0o755);
+      expect(volume.ship({ "a.conf": "2" })).toBe("");
+      expect(["a.conf", "-n/in ner/*.sh", "other"].map(volume.read)).toEqual([
+        "2",
+        undefined,
+        "of a task",
+      ]);
+      expect(statSync(volume.pathOf("a.conf")).mode & 0o777).toBe(0o660);
+    });
+
+    test("are neither overwritten nor removed once a task has changed them", () => {
+      const volume = volumeWith({ found: "of a task" });
+      expect(volume.ship({ a: "1", b: "1", found: "1" })).toBe("kept found\n");
+      volume.write("a", "of a task");
+      volume.write("b", "of a task");
+      expect(volume.ship({ a: "2" })).toBe("kept a\n");
+      expect(["a", "b", "found"].map(volume.read)).toEqual(Array(3).fill("of a task"));
+      rmSync(volume.pathOf("a"));
+      expect(volume.ship({ a: "2" })).toBe("");
+      expect(volume.read("a")).toBe("2");
+    });
+
+    test("stay away after a task has deleted them, until they are edited", () => {
+      const volume = volumeWith({});
+      volume.ship({ a: "1", b: "1" });
+      rmSync(volume.pathOf("a"));
+      volume.ship({ a: "1", b: "2" });
+      expect(volume.read("a")).toBeUndefined();
+      volume.ship({ a: "2", b: "2" });
+      expect(volume.read("a")).toBe("2");
+    });
+
+    test("stay for good if the project loses its whole directory", () => {
+      const volume = volumeWith({});
+      volume.ship({ a: "1" });
+      volume.ship({});
+      volume.ship({ b: "1" });
+      expect(["a", "b"].map(volume.read)).toEqual(["1", "1"]);
+    });
+
+    test("a single file keeps its inode, and must not be a link", () => {
+      const volume = volumeWith({}, "file");
+      volume.ship({ file: "1" });
+      const { ino } = statSync(volume.pathOf("file"));
+      volume.ship({ file: "2" });
+      expect([volume.read("file"), statSync(volume.pathOf("file")).ino]).toEqual(["2", ino]);
+      rmSync(volume.pathOf("file"));
+      symlinkSync("other", volume.pathOf("file"));
+      expect(() => volume.ship({ file: "3" })).toThrow("its file is no regular file");
+      expect(volume.read("other")).toBe("of a task");
+    });
+  },
+);
