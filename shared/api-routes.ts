@@ -24,6 +24,7 @@ import type { EngineRoutes } from "./docker-api/engine-bodies.js";
 import type { EventRoutes } from "./docker-api/events.js";
 import type { RotationRoutes } from "./docker-api/file-rotation.js";
 import type { HostDataRoutes } from "./docker-api/host-data.js";
+import type { HostPathRoutes } from "./docker-api/host-paths.js";
 import type { MaintenanceRoutes } from "./docker-api/maintenance.js";
 import type { DashboardRoutes } from "./docker-api/manual-files.js";
 import type { NetworkRoutes } from "./docker-api/network.js";
@@ -65,6 +66,7 @@ export interface ApiRoutes
     ExplainRoutes,
     FeatureRoutes,
     HostDataRoutes,
+    HostPathRoutes,
     ImageRoutes,
     MaintenanceRoutes,
     NetworkRoutes,

@@ -33,6 +33,7 @@ export const REPEATABLE_WRITES: ReadonlySet<string> = new Set([
   "POST /skep/v1/containers/:id/connect",
   "POST /skep/v1/containers/:id/probe",
   "POST /skep/v1/drain",
+  "POST /skep/v1/host-paths",
   "DELETE /skep/v1/images",
   "DELETE /skep/v1/monitor",
   "POST /skep/v1/monitor",

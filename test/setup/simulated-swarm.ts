@@ -16,9 +16,10 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SimulatedHosts } from "../scenarios/hosts.js";
 import { lead, type Term } from "../scenarios/world.js";
-import { ApiFixture } from "./api-fixture.js";
+import { ApiFixture, type VolumesOfNodes } from "./api-fixture.js";
 import { testLogger } from "./bug-watch.js";
 import { checkAllWrites } from "./check-writes.js";
+import { NO_VOLUMES } from "./no-agents.js";
 import { runSkep, type SkepOptions, type SkepRun } from "./run-skep.js";
 import { SleepingClock } from "./sleeping-clock.js";
 
@@ -27,6 +28,16 @@ const DESCRIPTION = {
   Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
   Release: { Version: "test", StateFormat: STATE_FORMAT },
   Volumes: {},
+};
+
+/** The hosts have every path, and no access to their volumes. */
+const WITH_ALL_PATHS: VolumesOfNodes = {
+  read: (...request) => NO_VOLUMES.read(...request),
+  write: (...request) => NO_VOLUMES.write(...request),
+  remove: (...request) => NO_VOLUMES.remove(...request),
+  carryOut: async (nodeId, order, context) => {
+    if (order.kind !== "find-path") await NO_VOLUMES.carryOut(nodeId, order, context);
+  },
 };
 
 type RunOptions = Omit<SkepOptions, "socketPath" | "clock">;
@@ -56,7 +67,10 @@ export class SimulatedSwarm {
     > = {},
   ): Promise<SimulatedSwarm> {
     const clock = new SleepingClock();
-    const swarm = new SimulatedSwarm(await ApiFixture.start({ ...agents, clock }), clock);
+    const swarm = new SimulatedSwarm(
+      await ApiFixture.start({ volumes: WITH_ALL_PATHS, ...agents, clock }),
+      clock,
+    );
     for (const name of ["n1", "n2"]) await swarm.api.addNode(name);
     for (const name of ["manager1", "n1", "n2"]) await swarm.report(name, DESCRIPTION);
     return swarm;

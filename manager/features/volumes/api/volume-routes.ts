@@ -28,6 +28,7 @@ import {
 import { showVolume, showVolumes } from "./core/show-volumes.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
 import { hostDataRoutes } from "./host-data-routes.js";
+import { hostPathRoutes } from "./host-path-routes.js";
 import { choiceOf, volumeOperationRoutes } from "./operation-routes.js";
 import { removeCopy } from "./remove-copy.js";
 import { untilReported } from "./until-reported.js";
@@ -132,6 +133,7 @@ export const volumeRoutes: readonly Route[] = [
 
   ...volumeOperationRoutes,
   ...hostDataRoutes,
+  ...hostPathRoutes,
 ];
 
 async function readWithAges<T>(

@@ -1,6 +1,6 @@
 /** The settings that apply to all volumes of a service, and that of a single volume. */
 import { group } from "../setting.js";
-import { oneOf, type Syntax } from "../syntax.js";
+import { matching, oneOf, type Syntax } from "../syntax.js";
 
 /** Without the short forms of `BOOLEAN`, which earlier releases do not read in this place. */
 const TRUE_OR_FALSE: Syntax<boolean> = {
@@ -63,6 +63,12 @@ export const DIRECTORIES = group(
     shared: {
       summary: "Every host has the same files in these directories",
       syntax: PATHS,
+      role: "operator",
+    },
+    host: {
+      summary:
+        "The host that has the directories for the service's first start, which skep deploy finds by itself",
+      syntax: matching(/^\S+$/, "the name of a host"),
       role: "operator",
     },
   },

@@ -1,7 +1,11 @@
 /** Reads, writes, copies and removes volumes on any node, through the node's agent. */
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { NodeOrder } from "../../../../../shared/model/node-order.js";
-import type { VolumeOrder, VolumeRequest } from "../../../../../shared/rpc/volumes-rpc.js";
+import type {
+  PathOrder,
+  VolumeOrder,
+  VolumeRequest,
+} from "../../../../../shared/rpc/volumes-rpc.js";
 import type { AgentStreamsOptions } from "../../../../dispatcher/node-access/agent-streams.js";
 import { MessageStreams } from "../../../../dispatcher/node-access/message-streams.js";
 import type { NodeVolumes, OrderContext } from "./node-volumes.js";
@@ -40,7 +44,7 @@ export class VolumeAccess implements NodeVolumes {
     this.#options = options;
   }
 
-  carryOut(nodeId: NodeId, order: NodeOrder, context: OrderContext): Promise<void> {
+  carryOut(nodeId: NodeId, order: NodeOrder | PathOrder, context: OrderContext): Promise<void> {
     return order.kind === "copy" && order.from.nodeId !== nodeId
       ? relayCopy(this.#options, nodeId, order, context)
       : this.#order(nodeId, order, context);

@@ -1,4 +1,5 @@
 /** What a change of services means for the standbys of their volumes. It reads the specs, because new volumes have no records. */
+import { shellWord } from "../../../../../shared/core/shell-word.js";
 import type { PlannedStandbys } from "../../../../../shared/docker-api/stack-plan.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import { isDown, type Node, nodeHostname } from "../../../../../shared/model/node.js";
@@ -14,6 +15,7 @@ import {
   anonymousTie,
   describeTie,
   directoryTies,
+  type HostTie,
 } from "../../../../scheduling/volumes/core/directories/host-ties.js";
 import { volumesNamed } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isPooled } from "../../../../scheduling/volumes/core/lookup/standby-sets.js";
@@ -162,6 +164,13 @@ function ofLostHosts(view: StoreView, name: string): string[] {
   });
 }
 
+/** The sentence begins with its separator. */
+function adviseConversion({ kind, paths }: HostTie): string {
+  if (kind !== "directory") return "";
+  const commands = paths.map((path) => `\`skep volume convert ${shellWord(path)}\``);
+  return ` To give the data a volume, run ${commands.join(" and ")}.`;
+}
+
 /** What keeps the group from starting on another host. Each plan repeats these. */
 function obstaclesOf(view: StoreView, group: StandbyGroup): string[] {
   const reason = hostObstacle(view, group);
@@ -170,7 +179,7 @@ function obstaclesOf(view: StoreView, group: StandbyGroup): string[] {
     const name = serviceName(service.frame);
     const [tie] = directoryTies(view, { service, slot: 1 }, service.revision);
     if (tie !== undefined)
-      return `${name} cannot start on a standby, because it also needs the ${describeTie(tie)} of ${tie.hostname}. Keep these files in a named volume, or mount them read-only if every host has them.`;
+      return `${name} cannot start on a standby, because it also needs the ${describeTie(tie)} of ${tie.hostname}. Mount these files read-only if every host has them.${adviseConversion(tie)}`;
     const { RestartPolicy } = view.revision(service.id, service.revision)?.template ?? {};
     if (RestartPolicy?.Condition !== "none" || isJob(service.frame)) return [];
     // A takeover asks only for the tasks that should run.
@@ -270,7 +279,7 @@ function caveats(
         : `${name} starts on a standby without the data in its ${describeTie(anonymous)}. If that data matters, give it a named volume.`;
     const [tie = anonymous] = directoryTies(view, user, service.revision);
     if (tie === undefined) return [];
-    return `${name} still waits for ${tie.hostname} if that host is lost, because only named volumes have a standby, and not its ${describeTie(tie)}.`;
+    return `${name} still waits for ${tie.hostname} if that host is lost, because only named volumes have a standby, and not its ${describeTie(tie)}.${adviseConversion(tie)}`;
   });
   return unable.length === 0 ? ties : [ofHosts, ...ties];
 }

@@ -1,7 +1,8 @@
 /** The host whose directories a slot needs, and which of them are on network file systems. */
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
-import { isDown, type Node } from "../../../../../shared/model/node.js";
+import { isDown, type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import { DIRECTORIES } from "../../../../../shared/model/settings/table/volumes.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import {
@@ -54,6 +55,8 @@ export class DirectoryPlacement {
       if (other !== undefined) found.add(other);
     }
     if (found.size > 0) return [...found];
+    const first = this.#onNamedHost();
+    if (first.length > 0) return first;
     // The path has changed, and the user may have renamed the directory on its host.
     return own.filter(({ nodeId }) => this.#accepts(this.#nodeOf(nodeId))).slice(0, 1);
   }
@@ -75,6 +78,18 @@ export class DirectoryPlacement {
       }
     }
     return undefined;
+  }
+
+  /** The directories on the host that the service names for its first start. */
+  #onNamedHost(): SlotDirectory[] {
+    const { host } = DIRECTORIES.read(this.#user.service.frame.Labels);
+    if (host === undefined || this.#spreads()) return [];
+    const node = this.#view
+      .nodes()
+      .find((candidate) => nodeHostname(candidate) === host && this.#accepts(candidate));
+    if (node === undefined) return [];
+    const place = { slot: this.#slot, nodeId: node.id, hostname: host };
+    return this.paths.map((path) => ({ ...place, path, isWritten: true, isOnNetwork: false }));
   }
 
   /** The hosts that have used the path decide. For a new path, one host with a network file system is enough. */

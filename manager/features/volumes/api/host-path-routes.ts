@@ -1,0 +1,159 @@
+/** The routes with which the directories of a Compose file become volumes. */
+import type { Readable } from "node:stream";
+
+import { Limiter } from "../../../../shared/async/limiter.js";
+import { within } from "../../../../shared/async/time-limit.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { type HostPath, HostPathsRequest } from "../../../../shared/docker-api/host-paths.js";
+import type { VolumeCreateResponse } from "../../../../shared/docker-api/volume.js";
+import { ClusterError } from "../../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import type { Clock } from "../../../../shared/ports/clock.js";
+import type { NewVolume } from "../../../../shared/rpc/volumes-rpc.js";
+import { VOLUME_ARCHIVE_TYPE } from "../../../../shared/tar/volume-archive.js";
+import { type ApiContext, readCommitted } from "../../../api/api-context.js";
+import { findNode } from "../../../api/lookup/core/find-object.js";
+import { disconnection, pathId, queryText, readJson } from "../../../api/request-input.js";
+import { type RequestWithId, type Route, route } from "../../../api/route.js";
+import { VOLUME_ACCESS, type VolumesOfNodes } from "../memory.js";
+import { reachableNode, unreportedCopy } from "../operations/core/user-requests/volume-checks.js";
+import { checkHostPaths, checkNewVolume, hostsToAsk, isKnownPath } from "./core/host-paths.js";
+import { untilReported } from "./until-reported.js";
+
+const ANSWER_LIMIT_MS = 15 * SECOND_MS;
+const CONCURRENT_QUESTIONS = 32;
+
+interface Asking {
+  readonly volumes: VolumesOfNodes;
+  readonly limiter: Limiter;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+export const hostPathRoutes: readonly Route[] = [
+  route("POST /skep/v1/host-paths", {
+    summary: "Find the hosts that have these paths",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    body: HostPathsRequest,
+    handle: async (request, context, reply) => {
+      const { Paths = [] } = readJson(request);
+      checkHostPaths(Paths);
+      const { known, nodes, volumes } = await readCommitted(context, (view, { memory }) => ({
+        known: Paths.filter((path) => isKnownPath(view, path)),
+        nodes: hostsToAsk(view),
+        volumes: memory.get(VOLUME_ACCESS),
+      }));
+      const limiter = new Limiter(CONCURRENT_QUESTIONS);
+      const asking = { volumes, limiter, clock: context.clock, signal: disconnection(reply) };
+      return await Promise.all(
+        Paths.map(async (Path) =>
+          known.includes(Path)
+            ? { Path, IsKnown: true, Hosts: [], Unanswered: [], IsOnAllHosts: false }
+            : await findPath(asking, nodes, Path),
+        ),
+      );
+    },
+  }),
+
+  // A task of an operator could write the same content.
+  route("POST /skep/v1/stacks/:id/volumes/:volume", {
+    summary: "Create a new volume of a stack from a tar archive: `?node=N`",
+    isInternal: true,
+    role: "operator",
+    audit: "request",
+    upload: VOLUME_ARCHIVE_TYPE,
+    handle: async (request, context, reply) => {
+      if (request.headers["content-type"] !== VOLUME_ARCHIVE_TYPE)
+        throw new MalformedRequestError(`the content must be sent as ${VOLUME_ARCHIVE_TYPE}`);
+      const content = request.body as Readable;
+      return await createVolume(
+        request,
+        context,
+        request.params.volume,
+        (volumes, nodeId, volume) =>
+          volumes.write(nodeId, { kind: "write", ...volume }, content, disconnection(reply)),
+      );
+    },
+  }),
+
+  route("POST /skep/v1/stacks/:id/volumes/:volume/import", {
+    summary: "Create a new volume of a stack from a directory of its host: `?node=N&path=/srv/app`",
+    isInternal: true,
+    role: "admin",
+    audit: "request",
+    handle: async (request, context, reply) => {
+      const path = queryText(request, "path") ?? "";
+      checkHostPaths([path]);
+      return await createVolume(
+        request,
+        context,
+        request.params.volume,
+        (volumes, nodeId, volume) =>
+          volumes.carryOut(
+            nodeId,
+            { kind: "import", path, ...volume },
+            { signal: disconnection(reply) },
+          ),
+      );
+    },
+  }),
+];
+
+async function findPath(asking: Asking, nodes: readonly Node[], Path: string): Promise<HostPath> {
+  const answers = await Promise.all(nodes.map((node) => hasPath(asking, node, Path)));
+  const hostsWith = (answer: boolean | undefined): string[] =>
+    nodes.filter((_, index) => answers[index] === answer).map((node) => nodeHostname(node));
+  return {
+    Path,
+    IsKnown: false,
+    Hosts: hostsWith(true).sort(),
+    Unanswered: hostsWith(undefined).sort(),
+    IsOnAllHosts: answers.every((answer) => answer === true),
+  };
+}
+
+/** @returns undefined if the node is down, does not answer, or has a release that does not know the question */
+async function hasPath(asking: Asking, node: Node, path: string): Promise<boolean | undefined> {
+  if (node.status.state !== "ready") return undefined;
+  const ask = (): Promise<void> =>
+    within(asking, ANSWER_LIMIT_MS, "the answer", ({ signal }) =>
+      asking.volumes.carryOut(node.id, { kind: "find-path", path }, { signal }),
+    );
+  try {
+    await asking.limiter.run(ask, asking.signal);
+    return true;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return error.code === "not-found" ? false : undefined;
+  }
+}
+
+async function createVolume(
+  request: RequestWithId,
+  context: ApiContext,
+  name: string,
+  fill: (volumes: VolumesOfNodes, nodeId: NodeId, volume: NewVolume) => Promise<void>,
+): Promise<VolumeCreateResponse> {
+  const stack = pathId(request);
+  const { node, volumes } = await readCommitted(context, (view, { memory }) => {
+    checkNewVolume(view, stack, name);
+    const chosen = findNode(view, queryText(request, "node") ?? "");
+    return {
+      node: reachableNode(view, unreportedCopy(chosen, name)),
+      volumes: memory.get(VOLUME_ACCESS),
+    };
+  });
+  await fill(volumes, node.id, {
+    name,
+    slot: "",
+    restoredAt: "",
+    labels: { [STACK_LABEL]: stack },
+  });
+  await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
+  return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: [] };
+}
