@@ -159,11 +159,11 @@ describe("files beside the Compose file", () => {
     swarm.api.store.committed.configs().map(({ data }) => atob(data));
 
   test("become configs with their modes, or secrets if they look like one", async () => {
-    const volumes = "volumes: [./conf:/conf:ro, ./own.txt:/conf/covered]";
+    const volumes = "volumes: [./conf:/conf:ro, ./own.conf:/conf/covered.conf]";
     using folder = new ProjectFolder({
       "compose.yaml": web(volumes),
-      "own.txt": "own",
-      "conf/covered": "hidden",
+      "own.conf": "own",
+      "conf/covered.conf": "hidden",
       "conf/.env": "A=1",
       "conf/tls.pem": "-----BEGIN EC PRIVATE KEY-----",
     });
@@ -172,12 +172,12 @@ describe("files beside the Compose file", () => {
     mkdirSync(join(folder.path, "conf/none"));
     const { stderr } = await deploy(folder);
     expect(stderr).toBe(
-      "compose.yaml:2: services.web.volumes: own.txt is shipped read-only; add :ro to confirm that\n",
+      "compose.yaml:2: services.web.volumes: own.conf is shipped read-only; add :ro to confirm that, or :rw if a task writes to it\n",
     );
     const { Configs = [], Secrets = [], Mounts } = (await templateOf()).ContainerSpec ?? {};
     const modes = (files: typeof Secrets) =>
       Object.fromEntries(files.map(({ File }) => [File?.Name ?? "", File?.Mode]));
-    expect(modes(Configs)).toEqual({ "/conf/bin/start": 0o555, "/conf/covered": 0o444 });
+    expect(modes(Configs)).toEqual({ "/conf/bin/start": 0o555, "/conf/covered.conf": 0o444 });
     expect(modes(Secrets)).toEqual({
       "/conf/.env": 0o444,
       "/conf/tls.pem": 0o444,
@@ -219,37 +219,6 @@ describe("files beside the Compose file", () => {
     expect(storedConfigs().sort()).toEqual(["one", "own"]);
   });
 
-  test("a folder that Compose would create becomes the volume that the warning names", async () => {
-    const file = (source: string): string =>
-      `${web(`volumes: ["${source}:/d"]`)}  reader: { image: web, volumes: ["${source}:/r:ro"] }\n`;
-    using folder = new ProjectFolder({ "compose.yaml": file("./db/data") });
-    expect((await deploy(folder)).stderr).toContain(
-      "db/data does not exist, so the volume db-data takes its place; write db-data:/d instead",
-    );
-    const mounts = async () =>
-      [await templateOf(), await templateOf("reader")].map((task) => task.ContainerSpec?.Mounts);
-    const before = await mounts();
-    expect(before).toMatchObject([
-      [{ Type: "volume", Source: "myshop_db-data", Target: "/d" }],
-      [{ Type: "volume", Source: "myshop_db-data", Target: "/r", ReadOnly: true }],
-    ]);
-    folder.write("compose.yaml", `${file("db-data")}volumes: { db-data: }\n`);
-    expect(await deploy(folder)).toMatchObject({ status: 0, stderr: "" });
-    expect(await mounts()).toEqual(before);
-  });
-
-  test.each([
-    ["is part of another one", web(`volumes: ["./data:/d", "./data/logs:/l"]`)],
-    ["would share a volume", web(`volumes: ["./data:/d", "../data:/l"]`)],
-    ["has the name of a volume", `${web(`volumes: ["./data:/d"]`)}volumes: { data: }`],
-  ])("a missing folder that %s is refused", async (_, file) => {
-    using folder = new ProjectFolder({ "compose.yaml": file });
-    expect(await deploy(folder)).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining("data does not exist:\n  for data, write data:/d") as string,
-    });
-  });
-
   const link = (to: string) => (folder: ProjectFolder) =>
     symlinkSync(to, join(folder.path, "conf/link"));
   const fill = (count: number, bytes: number) => (folder: ProjectFolder) => {
@@ -257,12 +226,9 @@ describe("files beside the Compose file", () => {
   };
 
   test.each<[string, string, ((folder: ProjectFolder) => void)?]>([
-    [
-      "./conf:/c",
-      "conf is a writable directory, which other hosts do not have:\n  for data, write conf:/c",
-    ],
-    ["./nginx.conf:/d", "nginx.conf does not exist:"],
-    ["./none:/c:ro", "none does not exist\n"],
+    [".:/c", "has the project's sources"],
+    ["./nginx.conf:/d", "nginx.conf does not exist, and its name is that of a file"],
+    ["./none.conf:/c:ro", "none.conf does not exist\n"],
     [
       "./conf:/c:ro",
       "conf/link is a link that leads out of the directory",

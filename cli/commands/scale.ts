@@ -100,7 +100,7 @@ async function statedReplicas(
 ): Promise<Map<string, number | undefined>> {
   const { lastSource, readLocalStack } = await import("../stacks/local-stack.js");
   const source = await lastSource(context.client, stack);
-  const local = readLocalStack(context, flags, stack, source);
+  const local = await readLocalStack(context, flags, stack, source);
   if (local === undefined)
     return new Map(source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
   return new Map(

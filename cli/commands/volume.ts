@@ -3,6 +3,7 @@ import type { Command } from "../command.js";
 import { assignCommand } from "./volume/assign.js";
 import { backupCommand } from "./volume/backup.js";
 import { cancelCommand } from "./volume/cancel.js";
+import { convertCommand } from "./volume/convert.js";
 import { inspectCommand } from "./volume/inspect.js";
 import { listCommand } from "./volume/ls.js";
 import { moveCommand } from "./volume/move.js";
@@ -14,6 +15,7 @@ export const VOLUME_COMMANDS: readonly Command[] = [
   assignCommand,
   backupCommand,
   cancelCommand,
+  convertCommand,
   inspectCommand,
   listCommand,
   moveCommand,

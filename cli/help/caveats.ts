@@ -29,7 +29,7 @@ export const CAVEATS: Readonly<Record<string, string>> = {
     "It takes no backup first, and does not patch the hosts' systems (see `skep cluster reboot`).",
   cp: "A file that you copy into a container does not outlast its task, unless its path is in a volume.",
   deploy:
-    "It copies no data from the volumes on your machine, and without --prune it removes no service that the files no longer have.",
+    "It copies no data from the named volumes on your machine, and without --prune it removes no service that the files no longer have.",
   drill:
     "The prediction does not test your DNS records, or whether your application connects again after a failover.",
   export: "The files have neither the data of secrets nor the content of volumes.",
@@ -70,6 +70,8 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   "swarm restore": "It does not restore the content of volumes (see `skep backup restore VOLUME`).",
   "volume backup":
     "It does not stop the volume's tasks, so the file of a running database can be inconsistent.",
+  "volume convert":
+    "It does not remove the directory, and the services stay stopped for as long as the copy takes.",
   "volume restore":
     "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository (see `skep backup restore VOLUME`).",
   "volume rm":

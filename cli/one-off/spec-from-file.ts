@@ -9,6 +9,8 @@ import { planBuilds } from "../stacks/builds/plan-builds.js";
 import { shipBuilds } from "../stacks/builds/ship-builds.js";
 import { withLiteralBraces } from "../stacks/compose/literal-braces.js";
 import { findNamed } from "../stacks/deployed-services.js";
+import { seedVolumes } from "../stacks/directories/seed-volumes.js";
+import { withDirectories } from "../stacks/directories/with-directories.js";
 import { encryptionOf } from "../stacks/encryption.js";
 import { withGeneratedSecrets } from "../stacks/generated-secrets.js";
 import { ImageResolver } from "../stacks/image-resolver.js";
@@ -31,7 +33,8 @@ interface Wanted {
 /** @throws UsageError, ComposeFileError */
 export async function specFromFile(context: CommandContext, wanted: Wanted): Promise<ServiceSpec> {
   const { existing, flags, service: name, stack } = wanted;
-  const { builds, project } = planBuilds(read(context, wanted), [name]);
+  const mounted = await withDirectories(context, read(context, wanted));
+  const { builds, project } = planBuilds(mounted.project, [name]);
   const { localImages = [], variables } = project;
   const whole = stackSpec(stack, project, {
     variables,
@@ -57,6 +60,8 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   await provideObjects(context, objects);
   const [resolved = service] = await resolveServices(idsIn(context.client), [service]);
   const spec = withLiteralBraces(resolved.spec, existing);
+  // The task would otherwise create empty volumes, which no later deployment seeds.
+  await seedVolumes({ ...context, stdout: context.stderr }, mounted, [{ spec }]);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
   const containerSpec = { ...container, Image: images?.get(Image) ?? Image };
   return await resolver.withDigest({

@@ -10,6 +10,9 @@ import { commitOf } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
+import { warnOfKeptSettings } from "./directories/check-settings.js";
+import { type PlannedService, seedVolumes } from "./directories/seed-volumes.js";
+import { withDirectories } from "./directories/with-directories.js";
 import { orphanWarning } from "./orphans.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
@@ -41,7 +44,8 @@ export async function buildStack(
       throw new UsageError(
         `--${flag} must wait for the outcome, so it cannot be used with --detach`,
       );
-  const { builds, project } = planBuilds(loaded);
+  const { directories, project: mounted } = await withDirectories(context, loaded);
+  const { builds, project } = planBuilds(mounted);
   const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
   const stack = stackSpec(name, project, {
@@ -53,7 +57,7 @@ export async function buildStack(
     provideImages(context, builds, flags),
     commitOf(context, project.workTree),
   ]);
-  return { stack, project, flags, images, commit, clusterId };
+  return { stack, project, directories, flags, images, commit, clusterId };
 }
 
 export async function deploy(
@@ -80,10 +84,13 @@ export async function deploy(
     return;
   }
   const lease = new Lease(context, stack.name, timeoutMsOf(flags));
+  let started: PlannedDeployment | undefined;
   await lease.start({ Source: releaseSource(built, commit) }, async (release) => {
     await attempt?.update({ release: release.Number, clusterId });
     const planned = await plan();
+    started = planned;
     report.planned(planned);
+    await seedVolumes(context, built, plannedServices(planned));
     // Every host is on the ingress network, so its switch also shows that encryption works.
     if (planned.encryptsIngress !== undefined)
       await switchEncryption(context, planned.encryptsIngress, "on");
@@ -99,6 +106,15 @@ export async function deploy(
     flags,
     report,
   });
+  if (started !== undefined && flags.detach !== true)
+    await warnOfKeptSettings(context, built, started);
+}
+
+function plannedServices({ plan, wanted }: PlannedDeployment): PlannedService[] {
+  return plan.Services.map(({ Plan }) => ({
+    plan: Plan,
+    spec: wanted.Services.find(({ Spec }) => Spec.Name === Plan.Name)?.Spec ?? {},
+  }));
 }
 
 function undoPolicy({ readAs }: Project, { rollback }: DeployFlags): UndoPolicy {

@@ -52,7 +52,8 @@ export async function noteIgnoredEdits(
   context: CommandContext,
   { command, flags, services, stack }: IgnoringCommand,
 ): Promise<void> {
-  const local = readLocalStack(context, flags, stack, await lastSource(context.client, stack));
+  const source = await lastSource(context.client, stack);
+  const local = await readLocalStack(context, flags, stack, source);
   if (local === undefined) return;
   const planning = planStack(
     { ...context, stderr: NO_OUTPUT },

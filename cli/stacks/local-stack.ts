@@ -9,8 +9,8 @@ import { omitUndefined } from "../omit-undefined.js";
 import { unless } from "../optional-answer.js";
 import { planBuilds } from "./builds/plan-builds.js";
 import { findCurrentStack } from "./current-stack.js";
+import { type ProjectWithVolumes, withDirectories } from "./directories/with-directories.js";
 import type { ProjectFlags } from "./file-flags.js";
-import type { Project } from "./project.js";
 import { STDIN } from "./project-files.js";
 import { readProject } from "./read-project.js";
 import { type StackSpec, stackSpec } from "./specs/stack-spec.js";
@@ -25,12 +25,12 @@ export async function lastSource(
 }
 
 /** @returns undefined if the files are missing or invalid, or if the stack was deployed from other files */
-export function readLocalStack(
+export async function readLocalStack(
   context: CommandContext,
   flags: ProjectFlags,
   name: string,
   source: ReleaseSource | undefined,
-): { readonly project: Project; readonly stack: StackSpec } | undefined {
+): Promise<(ProjectWithVolumes & { readonly stack: StackSpec }) | undefined> {
   if (source === undefined || flags["compose-file"]?.includes(STDIN)) return undefined;
   const files = omitUndefined({
     "compose-file": flags["compose-file"],
@@ -40,15 +40,21 @@ export function readLocalStack(
   try {
     // A second stack of a project, such as `-p staging`, usually has other variables.
     if (Object.keys(files).length === 0 && findCurrentStack(context, {}) !== name) return undefined;
+    const silent = { ...context, stderr: NO_OUTPUT };
     const read = readProject(
-      { ...context, stderr: NO_OUTPUT },
+      silent,
       { ...files, profile: source.Profiles },
       { stackName: name, dialect: source.Dialect, interpolation: "replace-variables" },
     );
     if (fileNames(read.files) !== fileNames(source.Files)) return undefined;
-    const { project } = planBuilds(read);
+    const { directories, project: mounted } = await withDirectories(silent, read);
+    const { project } = planBuilds(mounted);
     const readFile = (path: string): Uint8Array => context.readFile(path);
-    return { project, stack: stackSpec(name, project, { variables: project.variables, readFile }) };
+    return {
+      project,
+      directories,
+      stack: stackSpec(name, project, { variables: project.variables, readFile }),
+    };
   } catch (error) {
     if (error instanceof ClusterError) return undefined;
     throw error;

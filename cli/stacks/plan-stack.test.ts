@@ -26,6 +26,7 @@ test("the services that only get new builds share one line", () => {
   const planned = {
     wanted: {},
     orphans: [],
+    newVolumes: [],
     plan: { Services, Secrets: [], Configs: [], Remove: [], RouteMoves: [] },
   };
   const summary = stackPlanSummary(planned as unknown as PlannedDeployment, "hidden");

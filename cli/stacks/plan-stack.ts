@@ -12,6 +12,7 @@ import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
 import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
 import { disagreementWarnings } from "./core/directory-declarations.js";
+import { newVolumeLines, withSeededConversions } from "./directories/describe-volumes.js";
 import { encryptionOf } from "./encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
@@ -26,6 +27,8 @@ export interface PlannedDeployment {
   readonly wanted: WantedRelease;
   readonly plan: DeploymentPlan;
   readonly orphans: readonly Orphan[];
+  /** The lines about the volumes that take the place of directories. */
+  readonly newVolumes: readonly string[];
   /** The name of the ingress network, if its encryption is switched on before the deployment. */
   readonly encryptsIngress?: string | undefined;
 }
@@ -59,17 +62,22 @@ export async function planStack(
       ? withModeChange(step, before.Spec, after.Spec)
       : step;
   });
+  const specs = wanted.Services.map(({ Spec }) => Spec);
+  const standbys = plan.NewStandbys && {
+    NewStandbys: withSeededConversions(plan.NewStandbys, read.directories, specs),
+  };
   const warnings = [
     ...stack.warnings,
     ...plan.Warnings,
-    ...disagreementWarnings(wanted.Services.map(({ Spec }) => Spec)),
+    ...disagreementWarnings(specs),
     ...encryption.warnings,
   ];
   return {
     stack,
     wanted,
-    plan: { ...plan, Services: steps, Warnings: warnings },
+    plan: { ...plan, ...standbys, Services: steps, Warnings: warnings },
     orphans: findOrphans(read, wanted, existing),
+    newVolumes: newVolumeLines(read.directories, read.project.folder),
     encryptsIngress: encryption.ingress,
   };
 }
@@ -124,7 +132,8 @@ function isOnlyRebuilt({ Changes, Differences = [] }: ServiceStep): boolean {
   );
 }
 
-function linesOf({ encryptsIngress, wanted }: PlannedDeployment, plan: DeploymentPlan): string[] {
+function linesOf(planned: PlannedDeployment, plan: DeploymentPlan): string[] {
+  const { encryptsIngress, newVolumes, wanted } = planned;
   const { Networks = [] } = wanted;
   const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);
   return [
@@ -136,6 +145,7 @@ function linesOf({ encryptsIngress, wanted }: PlannedDeployment, plan: Deploymen
       (network) =>
         `create network ${network.Name ?? ""}${hasEncryption(network) ? " (encrypted)" : ""}`,
     ),
+    ...newVolumes,
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
     ...(plan.SnapshotVolumes ? [`take a snapshot of ${plan.SnapshotVolumes.join(", ")}`] : []),

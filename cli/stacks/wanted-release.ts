@@ -19,6 +19,7 @@ import { unless } from "../optional-answer.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { withLiteralBraces } from "./compose/literal-braces.js";
 import type { DeployFlags } from "./deploy-flags.js";
+import type { ProjectWithVolumes } from "./directories/with-directories.js";
 import { ImageResolver } from "./image-resolver.js";
 import type { Project } from "./project.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
@@ -27,9 +28,8 @@ import { scopedName } from "./specs/stack-names.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { clusterNetworks } from "./stack-objects.js";
 
-export interface ReadStack {
+export interface ReadStack extends ProjectWithVolumes {
   readonly stack: StackSpec;
-  readonly project: Project;
   readonly images: BuiltImages;
   readonly flags: DeployFlags;
 }

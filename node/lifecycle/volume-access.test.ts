@@ -80,6 +80,8 @@ beforeEach(async () => {
         read: (...args) => node.read(...args),
         write: (...args) => node.write(...args),
         copy: (...args) => node.copy(...args),
+        findPath: (...args) => node.findPath(...args),
+        import: (...args) => node.import(...args),
         remove: (...args) => node.remove(...args),
         removeLeftovers: (signal) => node.removeLeftovers(signal),
       },

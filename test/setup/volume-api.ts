@@ -145,7 +145,7 @@ export class VolumeApi {
       },
       carryOut: async (_host, order) => {
         if (this.failure !== undefined) throw this.failure;
-        this.orders.push(order);
+        if (order.kind !== "find-path" && order.kind !== "import") this.orders.push(order);
         if (order.kind === "discard")
           this.#reported = this.#reported.filter(({ id }) => id !== order.copy.id);
         await this.api.store.update((tx) => this.#report(tx));

@@ -38,6 +38,7 @@ export const DATA_EXAMPLES = [
   ],
   ["Save a volume to a file", "skep volume backup shop_data data.tar"],
   ["Create a volume from that file", "skep volume restore --node host3 shop_data data.tar"],
+  ["Give the data in a directory of a host a volume", "skep volume convert /srv/app"],
   ["End a move", "skep volume cancel shop_data"],
   ["Show the copies of a volume, and its past operations", "skep volume inspect shop_data"],
   [

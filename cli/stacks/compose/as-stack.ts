@@ -2,15 +2,11 @@
 import { Problems } from "../core/problems.js";
 import type { Project } from "../project.js";
 import { withClusterNetworks } from "./cluster-networks.js";
-import { withDataVolumes } from "./data-folders.js";
-import { withShippedFiles } from "./shipped-files.js";
 
-/** @throws ComposeFileError */
+/** Bind mounts stay for `withDirectories`, which must ask the cluster. @throws ComposeFileError */
 export function asStack(project: Project): Project {
   const problems = new Problems();
-  const connected = { ...project, model: withClusterNetworks(project, problems) };
-  const stored = { ...project, model: withDataVolumes(connected, problems) };
-  const model = withShippedFiles(stored, problems);
+  const model = withClusterNetworks(project, problems);
   problems.throwErrors();
   const services = [...(model.services ?? [])];
   return {

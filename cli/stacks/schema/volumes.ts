@@ -48,6 +48,10 @@ const RELATIVE = "x-relative";
 export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
   /** Set by `skep deploy` if the source is a path in the project, and not a path on the hosts. */
   readonly isRelative?: boolean;
+  /** The source is an absolute path that no host has, and that is outside the project. */
+  readonly isElsewhere?: boolean;
+  /** The project's files that each deployment brings into this volume. The paths are relative to `source`. */
+  readonly settings?: { readonly source: string; readonly paths: readonly string[] };
 };
 
 const volume: Shape<ServiceVolume> = {
@@ -123,7 +127,10 @@ function withOption(read: MapNode, option: string, reading: Reading): MapNode {
     case "ro":
       return withEntries(read, { read_only: scalar(true, read) });
     case "rw":
-      return withEntries(read, { read_only: undefined });
+      // For `skep deploy`, this says that a task writes to a file.
+      return withEntries(read, {
+        read_only: reading.dialect === "compose" ? scalar(false, read) : undefined,
+      });
     case "nocopy":
       return withIn("volume", "nocopy", true);
     default:

@@ -1,10 +1,13 @@
 /** The keys of a service that only `skep deploy` applies, as container options. */
+import { posix } from "node:path";
+
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { GPU, isCdiName } from "../../../shared/model/cdi-devices.js";
 import type { ContainerOptions } from "../../../shared/model/container-options.js";
 import { plainOptions, withOptions, withSeccompProfile } from "../../flags/container-options.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeService } from "../schema/service.js";
+import type { ServiceVolume } from "../schema/volumes.js";
 
 /** The `count` of a request that is for all devices, as in Docker's API. */
 const ALL_DEVICES = -1;
@@ -23,12 +26,18 @@ export function withComposeOptions(
     devices: ifAny([...(service.devices ?? []), ...devices]),
     pull: pullOf(service),
     "security-opt": service.security_opt?.map((option) => withSeccompProfile(option, readText)),
+    settings: ifAny(service.volumes?.flatMap(settingTargets)),
     selinux: ifAny(
       service.volumes
         ?.filter(({ bind }) => bind?.selinux !== undefined)
         .map(({ bind, target = "" }) => `${target}:${bind?.selinux ?? ""}`),
     ),
   });
+}
+
+function settingTargets({ settings, target = "" }: ServiceVolume): string[] {
+  if (settings === undefined) return [];
+  return [...new Set([target, ...settings.paths.map((path) => posix.join(target, path))])];
 }
 
 /** An empty list would remove an option that the file gives as a label. */

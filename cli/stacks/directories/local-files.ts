@@ -76,6 +76,15 @@ export function readLocalFiles(source: string, isHidden: (path: string) => boole
   return found;
 }
 
+/** Whether a file of this size can be shipped, also if it is confidential. */
+export function fitsConfig(bytes: number): boolean {
+  return bytes < BYTES_LIMITS.secrets;
+}
+
+export function fitsFolder(count: number, bytes: number): boolean {
+  return count <= FOLDER_ENTRIES_MAX && bytes <= FOLDER_BYTES_MAX;
+}
+
 function describeFile(path: string, stats: Stats): Omit<LocalFile, "path"> {
   const { size: bytes, mode } = stats;
   if (!stats.isFile())
@@ -100,7 +109,7 @@ function describeFile(path: string, stats: Stats): Omit<LocalFile, "path"> {
 function checkTotals(source: string, { files, folders }: LocalFiles): void {
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   const count = files.length + folders.filter((path) => path !== "").length;
-  if (count <= FOLDER_ENTRIES_MAX && bytes <= FOLDER_BYTES_MAX) return;
+  if (fitsFolder(count, bytes)) return;
   const limit =
     bytes > FOLDER_BYTES_MAX ? `${FOLDER_BYTES_MAX} bytes` : `${FOLDER_ENTRIES_MAX} files`;
   throw new BadValueError(

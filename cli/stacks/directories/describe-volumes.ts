@@ -1,0 +1,106 @@
+/** What a plan says about the volumes that take the place of directories, and how a user can choose otherwise. */
+import { existsSync } from "node:fs";
+import { relative } from "node:path";
+
+import { shellWord } from "../../../shared/core/shell-word.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { PlannedStandbys } from "../../../shared/docker-api/stack-plan.js";
+import { serviceName } from "../../../shared/model/service.js";
+import { containsPath } from "../../../shared/model/volumes/host-directories.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
+import type { Problems } from "../core/problems.js";
+import { shownPath } from "../project-files.js";
+import type { DirectoryVolume } from "./choose-content.js";
+import { sourcesRefusal } from "./choose-volumes.js";
+
+/** A line for each new volume, and its details below it. */
+export function newVolumeLines(directories: readonly DirectoryVolume[], folder: string): string[] {
+  return directories
+    .filter(({ isNew }) => isNew)
+    .flatMap((volume) => {
+      const path = asWritten(volume, folder);
+      const heading = `create volume ${volume.name} for ${path}, with the key ${volume.key}`;
+      return [heading, ...detailsOf(volume, path).map((line) => `  ${line}`)];
+    });
+}
+
+function asWritten({ mounts, source }: DirectoryVolume, folder: string): string {
+  if (!mounts.some(({ volume }) => volume.isRelative === true)) return source;
+  const path = relative(folder, source);
+  return path.startsWith("../") ? path : `./${path}`;
+}
+
+function detailsOf(volume: DirectoryVolume, path: string): string[] {
+  const { dataChangedAtMs, isSeeded, name, settings, shape, source } = volume;
+  const freeing = "if no task writes there, add :ro, so that the service can run on any host";
+  if (!isSeeded) {
+    if (volume.isLocal || !existsSync(source)) return [];
+    const pack = `tar -c -C ${shellWord(source)} --transform 's,^\\.,volume,S' .`;
+    return [
+      `it starts empty, because ${path} of this machine is outside the project`,
+      `to send these files first, run: ${pack} | skep volume restore ${name} -`,
+    ];
+  }
+  if (dataChangedAtMs === undefined) {
+    if (settings.length === 0) return [];
+    return [
+      "it has settings: your edits arrive, except in a file that a task has changed",
+      freeing,
+    ];
+  }
+  if (shape === "file")
+    return ["it gets the file once, as data: later edits do not arrive, unless you add :ro"];
+  const choice = "commit it to Git, or mount it by itself with :ro";
+  return [
+    "it gets the files once, as data, with their owners and modes",
+    settings.length === 0
+      ? `later edits do not arrive: for a setting, ${choice}`
+      : "later edits arrive only in the files that Git tracks",
+  ];
+}
+
+/** The managers plan without the seeded volumes, which are created outside the pool. */
+export function withSeededConversions(
+  standbys: PlannedStandbys,
+  directories: readonly DirectoryVolume[],
+  specs: readonly ServiceSpec[],
+): PlannedStandbys {
+  const seeded = directories
+    .filter(({ isSeeded, name }) => isSeeded && standbys.Volumes.includes(name))
+    .map(({ name }) => name);
+  const users = specs
+    .filter(({ TaskTemplate = {} }) =>
+      localVolumes(TaskTemplate).some((name) => seeded.includes(name)),
+    )
+    .map((spec) => serviceName(spec));
+  return {
+    ...standbys,
+    Converted: [...standbys.Converted, ...seeded],
+    Stopped: [...new Set([...standbys.Stopped, ...users])],
+  };
+}
+
+/** The context of a build is fine as long as its edits arrive. */
+export function refuseFrozenSources(volume: DirectoryVolume, problems: Problems): void {
+  const { dataChangedAtMs, isNew, mounts, settings, source } = volume;
+  if (!isNew || settings.length > 0 || dataChangedAtMs === undefined) return;
+  for (const { at, isActive, key, service } of mounts) {
+    const context = service.build?.context;
+    if (isActive && context !== undefined && containsPath(source, context))
+      problems.error(at, `services.${key}.volumes: ${sourcesRefusal(source)}`);
+  }
+}
+
+/** A project that Compose has run since the first deployment has newer data than its volume. */
+export function warnOfUnsentData(
+  { dataChangedAtMs = -Infinity, isNew, mounts, name, source }: DirectoryVolume,
+  createdAtMs: number,
+  problems: Problems,
+): void {
+  const mount = mounts.find(({ isActive }) => isActive);
+  if (isNew || mount === undefined || dataChangedAtMs <= createdAtMs) return;
+  problems.warn(
+    mount.at,
+    `services.${mount.key}.volumes: ${shownPath(source)} has changed, but its data is not sent, because the volume ${name} exists. To start again from these files, remove the stack, and run \`skep volume rm ${name}\`.`,
+  );
+}

@@ -1,0 +1,117 @@
+/** Gives new volumes the content of the project's directories, on the node where their tasks will run. */
+import { stat } from "node:fs/promises";
+import { posix } from "node:path";
+import { Readable } from "node:stream";
+
+import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { VOLUME_FILE } from "../../../shared/model/volumes/file-volumes.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
+import { encodeHeader } from "../../../shared/tar/tar-header.js";
+import { VOLUME_ARCHIVE_TYPE, VOLUME_FOLDER } from "../../../shared/tar/volume-archive.js";
+import { packFiles } from "../../archive/pack-files.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { BadValueError } from "../../errors.js";
+import { askProgram } from "../../images/programs.js";
+import { shownPath } from "../project-files.js";
+import type { DirectoryVolume } from "./choose-content.js";
+import type { ProjectWithVolumes } from "./with-directories.js";
+
+export interface PlannedService {
+  readonly spec: ServiceSpec;
+  readonly plan?: ServicePlan;
+}
+
+/** Leaves out the volumes that none of these services mounts. @throws FailedPreconditionError, BadValueError */
+export async function seedVolumes(
+  context: CommandContext,
+  { directories, project: { name: stack } }: ProjectWithVolumes,
+  services: readonly PlannedService[],
+): Promise<void> {
+  // An inner volume comes first. Once the outer one exists, it is taken to have the inner files.
+  const volumes = directories
+    .filter(({ isSeeded, name }) => isSeeded && usersOf(name, services).length > 0)
+    .toReversed();
+  for (const volume of volumes) await checkStopped(context, volume);
+  for (const volume of volumes) {
+    const node = await nodeOf(context, volume.name, services);
+    if (volume.dataChangedAtMs !== undefined)
+      printLine(context.stdout, `Sending ${shownPath(volume.source)} to volume ${volume.name}`);
+    await context.client.request("POST /skep/v1/stacks/:id/volumes/:volume", {
+      id: stack,
+      volume: volume.name,
+      query: { node },
+      upload: {
+        type: VOLUME_ARCHIVE_TYPE,
+        content: Readable.from(archiveOf(volume), { objectMode: false }),
+      },
+    });
+  }
+}
+
+function usersOf(volume: string, services: readonly PlannedService[]): PlannedService[] {
+  return services.filter(({ spec }) => localVolumes(spec.TaskTemplate ?? {}).includes(volume));
+}
+
+/** The services that share a volume run on one node. @throws FailedPreconditionError */
+async function nodeOf(
+  { client }: CommandContext,
+  volume: string,
+  services: readonly PlannedService[],
+): Promise<string> {
+  const group = new Set(usersOf(volume, services));
+  for (const { spec } of group)
+    for (const name of localVolumes(spec.TaskTemplate ?? {}))
+      for (const user of usersOf(name, services)) group.add(user);
+  const planned = [...group].map(({ plan }) => plan && plannedNode(plan)).find(Boolean);
+  if (planned !== undefined) return planned;
+  // No task starts now, as with a schedule. So the cluster says where one could.
+  const [first] = group;
+  const { ContainerSpec: { Image = "", Mounts = [] } = {}, Placement = {} } =
+    first?.spec.TaskTemplate ?? {};
+  const body = { TaskTemplate: { ContainerSpec: { Image, Mounts }, Placement } };
+  const plan = await client.request("POST /skep/v1/services/plan", { body });
+  const nodeId = plannedNode(plan);
+  if (nodeId !== undefined) return nodeId;
+  const reasons = plan.Waiting.map(({ Reason }) => Reason).join("; ");
+  throw new FailedPreconditionError(`volume ${volume} has no node for its files: ${reasons}`);
+}
+
+function plannedNode({ Steps }: ServicePlan): string | undefined {
+  const acts = Steps.flatMap(({ Acts }) => Acts);
+  return acts.find(({ ToNodeID }) => ToNodeID !== undefined)?.ToNodeID;
+}
+
+/** The files of a running database are no sound copy. @throws FailedPreconditionError */
+async function checkStopped(context: CommandContext, volume: DirectoryVolume): Promise<void> {
+  if (volume.dataChangedAtMs === undefined) return;
+  const filter = `--filter=volume=${volume.source}`;
+  const names = await askProgram(context, ["docker", "ps", filter, "--format={{.Names}}"]);
+  if (names === undefined || names === "") return;
+  throw new FailedPreconditionError(
+    `${shownPath(volume.source)} is in use by ${names.split("\n").join(", ")} on this machine: run \`docker compose stop\` first, so that the volume gets whole files`,
+  );
+}
+
+async function* archiveOf({ inner, shape, source }: DirectoryVolume): AsyncIterable<Buffer> {
+  try {
+    if (shape === "file") {
+      const { gid, mtimeMs, uid } = await stat(source);
+      const folder = { gid, uid, mode: 0o755, mtime: mtimeMs / 1000, size: 0, target: "" };
+      yield encodeHeader({ ...folder, kind: "directory", path: `${VOLUME_FOLDER}/` });
+      yield* packFiles(source, `${VOLUME_FOLDER}/${VOLUME_FILE}`, "follow");
+      return;
+    }
+    const skipped = inner.map((path) => `${VOLUME_FOLDER}/${posix.relative(source, path)}`);
+    const select = (name: string): "pack" | "skip" => (skipped.includes(name) ? "skip" : "pack");
+    yield* packFiles(source, VOLUME_FOLDER, "follow", { select });
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    if (code !== "EACCES") throw cause;
+    throw new BadValueError(
+      `cannot send ${shownPath(source)} (${message}): deploy once with sudo, or move the directory away to start with an empty volume`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,88 @@
+/** Gives each bind mount of a project its place in the cluster: a volume, shipped files, or a directory of a host. */
+import type { VolumeStatus } from "../../../shared/docker-api/volume.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { unless } from "../../optional-answer.js";
+import { Problems } from "../core/problems.js";
+import type { Project } from "../project.js";
+import { ofStack } from "../stack-objects.js";
+import { bindMountsOf } from "./bind-mounts.js";
+import { chooseContent, type DirectoryVolume } from "./choose-content.js";
+import { chooseVolumes } from "./choose-volumes.js";
+import { refuseFrozenSources, warnOfUnsentData } from "./describe-volumes.js";
+import { chooseHostPaths, pathsToFind } from "./host-paths.js";
+import { withReplacedMounts } from "./replace-mounts.js";
+import { withShippedFiles } from "./shipped-files.js";
+import { VolumeNames } from "./volume-names.js";
+
+export interface ProjectWithVolumes {
+  readonly project: Project;
+  /** The volumes that take the place of the directories and files that tasks write to. */
+  readonly directories: readonly DirectoryVolume[];
+}
+
+/** Prints the warnings. @throws ComposeFileError */
+export async function withDirectories(
+  context: CommandContext,
+  project: Project,
+): Promise<ProjectWithVolumes> {
+  const plain = { project, directories: [] };
+  if (project.readAs !== "compose") return plain;
+  const problems = new Problems();
+  const needsCluster = bindMountsOf(project, []).some(
+    ({ isWritable, volume }) => isWritable || volume.isRelative !== true,
+  );
+  const stored = needsCluster ? await withVolumes(context, project, problems) : plain;
+  const model = withShippedFiles(stored.project, problems);
+  problems.throwErrors();
+  for (const warning of problems.warnings) printLine(context.stderr, warning);
+  return { ...stored, project: { ...project, model } };
+}
+
+async function withVolumes(
+  context: CommandContext,
+  project: Project,
+  problems: Problems,
+): Promise<ProjectWithVolumes> {
+  const { client } = context;
+  const [services, statuses = []] = await Promise.all([
+    client.request("GET /services", ofStack(project.name)),
+    unless("unknown-route", client.request("GET /skep/v1/volume-status")),
+  ]);
+  const deployed = services.map(({ Spec }) => Spec);
+  const mounts = bindMountsOf(project, deployed);
+  const names = new VolumeNames(project, mounts);
+  const existing = new Set(statuses.map(({ Name }) => Name));
+  const Paths = pathsToFind(mounts, names, existing);
+  const found = await unless(
+    "unknown-route",
+    client.request("POST /skep/v1/host-paths", { body: { Paths } }),
+  );
+  // Under a manager of an earlier release, each absolute path is a directory of a host.
+  const unknown = { IsKnown: true, Hosts: [], Unanswered: [], IsOnAllHosts: false };
+  const answers = found ?? Paths.map((Path) => ({ ...unknown, Path }));
+  const hostPaths = chooseHostPaths(mounts, answers, problems);
+  const { subpaths, volumes: all } = chooseVolumes(
+    mounts.filter(
+      ({ source, volume }) => volume.isRelative === true || !hostPaths.sources.has(source),
+    ),
+    { project, names, existing, canSeed: found !== undefined, problems },
+  );
+  problems.throwErrors();
+  const input = { caller: context, all, folder: project.folder };
+  const volumes = await Promise.all(all.map((volume) => chooseContent(volume, input)));
+  for (const volume of volumes) {
+    refuseFrozenSources(volume, problems);
+    warnOfUnsentData(volume, createdAtMs(statuses, volume.name), problems);
+  }
+  const model = withReplacedMounts(project.model, { mounts, volumes, subpaths, hostPaths, names });
+  const mounted = [...(model.services?.values() ?? [])].flatMap((service) => service.volumes ?? []);
+  const directories = volumes.filter(({ key }) => mounted.some(({ source }) => source === key));
+  return { project: { ...project, model }, directories };
+}
+
+/** The time of the volume's oldest copy. */
+function createdAtMs(statuses: readonly VolumeStatus[], name: string): number {
+  const copies = statuses.filter(({ Name }) => Name === name).flatMap(({ Copies }) => Copies);
+  const times = copies.map(({ Origin }) => Origin?.At).filter((time) => time !== undefined);
+  return Math.min(...times.map((time) => Date.parse(time)));
+}
