@@ -4,22 +4,20 @@
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { type Network, networkName } from "./network.js";
-import { FIXED_ADDRESS } from "./settings/table/fixed-address.js";
+import { FIXED_ADDRESS, type FixedAddress } from "./settings/table/fixed-address.js";
 
-export const FIXED_ADDRESS_LABEL = FIXED_ADDRESS.labels.ipv4;
+export const FIXED_ADDRESS_LABEL = FIXED_ADDRESS.labels.fixed;
 
 /** An earlier leader would ignore the label. */
 export const FIXED_ADDRESS_FORMAT = 11;
 
-/** The keys are the names of the networks. */
-export function fixedAddresses(frame: ServiceFrame | undefined): ReadonlyMap<string, string> {
-  return FIXED_ADDRESS.read(frame?.Labels).ipv4 ?? new Map();
+export function fixedAddresses(frame: ServiceFrame | undefined): readonly FixedAddress[] {
+  if (frame?.Labels?.[FIXED_ADDRESS_LABEL] === undefined) return [];
+  return FIXED_ADDRESS.read(frame.Labels).fixed ?? [];
 }
 
-export function fixedAddressOn(
-  frame: ServiceFrame | undefined,
-  network: Network,
-): string | undefined {
-  if (frame?.Labels?.[FIXED_ADDRESS_LABEL] === undefined) return undefined;
-  return fixedAddresses(frame).get(networkName(network.spec));
+export function fixedAddressesOn(frame: ServiceFrame | undefined, { spec }: Network): string[] {
+  return fixedAddresses(frame)
+    .filter(({ network }) => network === networkName(spec))
+    .map(({ address }) => address);
 }

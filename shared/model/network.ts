@@ -10,6 +10,9 @@ import type { Revision } from "./revision.js";
 
 export const MTU_OPTION = "com.docker.network.driver.mtu";
 
+/** Limit for larger subnets: each address in use costs memory, and no cluster has more tasks. */
+export const ADDRESSES_MAX = 1n << 24n;
+
 export interface Network {
   readonly id: NetworkId;
   /** Sequence number of the store at the last change by a user. */

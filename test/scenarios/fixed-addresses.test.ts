@@ -55,6 +55,17 @@ test("a deployed service keeps its tasks and its former address, and waits for o
   expect(await shop.taskIds("dns")).toEqual(tasks);
 });
 
+test("an IPv6 address works too, and one that the cluster cannot give is ignored", async () => {
+  const { stderr } = await shop.deployed(`
+services:
+  dns: { image: dns, networks: { default: { ipv4_address: 10.77.0.2, ipv6_address: "fd77::0:2a" } } }
+  web: { image: web, networks: { default: { ipv6_address: "fd77::cafe:2a" } } }
+networks:
+  default: { enable_ipv6: true, ipam: { config: [{ subnet: 10.77.0.0/24 }, { subnet: "fd77::/64" }] } }`);
+  expect(published("dns").vips).toEqual(["10.77.0.2", "fd77::2a"]);
+  expect(stderr).toContain("services.web.networks.default.ipv6_address is ignored");
+});
+
 test("an address that cannot work is refused", async () => {
   const refusal = async (compose: string) => (await shop.deploy(compose)).stderr;
   expect(await refusal(file("10.78.0.2"))).toContain(
@@ -67,7 +78,7 @@ test("an address that cannot work is refused", async () => {
   expect(shop.state.services()).toEqual([]);
 
   await shop.deployed(file("10.77.0.2"));
-  const label = "--label skep.vip.ipv4=myshop_default=10.77.0.2";
+  const label = "--label skep.vip.fixed=myshop_default=10.77.0.2";
   const create = `service create -d --no-resolve-image --network myshop_default ${label} web`;
   expect((await shop.swarm.skep(create)).stderr).toContain("belongs to service myshop_dns");
 });

@@ -1,5 +1,6 @@
 /** Expresses `network_mode`, `container_name`, `links` and bridge networks with a stack's networks. */
-import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
+import { offsetIn, parseRange } from "../../../shared/model/ip-address.js";
+import { ADDRESSES_MAX, PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import type { Problems } from "../core/problems.js";
 import { positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
@@ -19,7 +20,8 @@ export function withClusterNetworks({ model, root }: Project, problems: Problems
     for (const [linked] of linksOf(given))
       if (model.services?.has(linked) !== true)
         report("error", "links", `: ${linked} is not a service`);
-    const { network_mode: mode = "default", ports = [], ...service } = withLinkedFirst(given);
+    const usable = withUsableIpv6(given, networks, (text) => report("warn", "networks", text));
+    const { network_mode: mode = "default", ports = [], ...service } = withLinkedFirst(usable);
     if (mode === "default") {
       const aliases = links.filter(([linked]) => linked === name).map(([, alias]) => alias);
       const others = [given.container_name ?? "", ...aliases].filter(
@@ -46,6 +48,34 @@ export function withClusterNetworks({ model, root }: Project, problems: Problems
     });
   }
   return { ...model, networks, services };
+}
+
+/** Files often have an `ipv6_address` that nothing needs, so one that cannot work does not stop the deployment. */
+function withUsableIpv6(
+  service: ComposeService,
+  definitions: ReadonlyMap<string, ComposeNetwork>,
+  warn: (text: string) => void,
+): ComposeService {
+  if (service.networks === undefined) return service;
+  const networks = new Map(service.networks);
+  for (const [key, attachment] of service.networks) {
+    const { ipv6_address: address, ...others } = attachment ?? {};
+    if (!address || canAllocate(address, definitions.get(key))) continue;
+    warn(
+      `.${key}.ipv6_address is ignored: it needs enable_ipv6, and must be among the first ${ADDRESSES_MAX} addresses of a subnet in ipam.config`,
+    );
+    networks.set(key, others);
+  }
+  return { ...service, networks };
+}
+
+function canAllocate(address: string, network: ComposeNetwork | undefined): boolean {
+  if (network?.enable_ipv6 !== true) return false;
+  return (network.ipam?.config ?? []).some(({ subnet = "" }) => {
+    const range = parseRange(subnet);
+    const offset = range && offsetIn(range, address);
+    return offset !== undefined && offset <= ADDRESSES_MAX;
+  });
 }
 
 function linksOf({ links = [] }: ComposeService): [service: string, alias: string][] {

@@ -87,11 +87,13 @@ function fileReferences(folder: string): Shape<readonly ValueOf<typeof fileRefer
 const secrets = fileReferences("/run/secrets");
 const configs = fileReferences("/");
 
+const fixedAddress = composeOnly(text, ignored("tasks get their addresses from the cluster", text));
+
 const attachmentFields = struct({
   aliases: texts,
   interface_name: ignored(HOST_ONLY, text),
-  ipv4_address: composeOnly(text, ignored("tasks get their addresses from the cluster", text)),
-  ipv6_address: ignored("tasks get their addresses from the cluster", text),
+  ipv4_address: fixedAddress,
+  ipv6_address: fixedAddress,
   link_local_ips: ignored("tasks get their addresses from the cluster", texts),
   mac_address: ignored("tasks get their addresses from the cluster", text),
   driver_opts: driverOptions,

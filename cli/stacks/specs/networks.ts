@@ -15,6 +15,8 @@ const DEFAULT_NETWORK = "default";
 /** Every host has these networks, and they do not support aliases. */
 const PREDEFINED = ["host", "none", "bridge", "default"];
 
+const ADDRESS_FIELDS = ["ipv4_address", "ipv6_address"] as const;
+
 type FixedAddress = readonly [service: string, address: string];
 
 export interface StackNetworks {
@@ -73,12 +75,18 @@ export function fixedAddressLabel(
 ): Record<string, string> {
   const entries: string[] = [];
   for (const [key, attachment] of service.networks ?? []) {
-    const address = attachment?.ipv4_address;
-    if (!address) continue;
-    const problem = addressProblem(name, address, key, model);
-    if (problem !== undefined)
-      throw new ComposeFileError(`${address} ${problem}`, "networks", key, "ipv4_address");
-    entries.push(`${model.networks?.get(key)?.name ?? scopedName(stack, key)}=${address}`);
+    for (const field of ADDRESS_FIELDS) {
+      const address = attachment?.[field];
+      if (!address) continue;
+      const family = field === "ipv4_address" ? "IPv4" : "IPv6";
+      const isValid = isHostAddress(address) && address.includes(":") === (family === "IPv6");
+      const problem = isValid
+        ? addressProblem(name, address, key, model)
+        : `is not an ${family} address`;
+      if (problem !== undefined)
+        throw new ComposeFileError(`${address} ${problem}`, "networks", key, field);
+      entries.push(`${model.networks?.get(key)?.name ?? scopedName(stack, key)}=${address}`);
+    }
   }
   return entries.length === 0 ? {} : { [FIXED_ADDRESS_LABEL]: entries.toSorted().join() };
 }
@@ -90,7 +98,6 @@ function addressProblem(
   key: string,
   model: ComposeFile,
 ): string | undefined {
-  if (!isHostAddress(address) || address.includes(":")) return "is not an IPv4 address";
   const [first] = fixedAddressesOn(key, model).find(([, other]) => other === address) ?? [name];
   if (first !== name) return `is also the address of ${first}`;
   const { external, ipam } = model.networks?.get(key) ?? {};
@@ -104,7 +111,9 @@ function addressProblem(
 
 function fixedAddressesOn(key: string, { services }: ComposeFile): FixedAddress[] {
   return [...(services ?? [])]
-    .map(([name, { networks }]): FixedAddress => [name, networks?.get(key)?.ipv4_address ?? ""])
+    .flatMap(([name, { networks }]) =>
+      ADDRESS_FIELDS.map((field): FixedAddress => [name, networks?.get(key)?.[field] ?? ""]),
+    )
     .filter(([, address]) => address !== "");
 }
 

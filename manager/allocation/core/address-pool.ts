@@ -3,11 +3,9 @@
  * and a released address is not reused within a minute.
  */
 import { addressAt, type IpRange, offsetIn, rangeOf } from "../../../shared/model/ip-address.js";
-import type { NetworkSubnet } from "../../../shared/model/network.js";
+import { ADDRESSES_MAX, type NetworkSubnet } from "../../../shared/model/network.js";
 import { Cooldowns } from "./cooldowns.js";
 
-/** Limit for larger subnets: each address in use costs memory, and no cluster has more tasks. */
-const ADDRESSES_MAX = 1n << 24n;
 /** A subnet of up to this size has no network and broadcast addresses (RFC 3021). */
 const POINT_TO_POINT = 2n;
 

@@ -1,5 +1,5 @@
 /** Allocates the virtual IPs of a service, among them its fixed addresses. */
-import { fixedAddressOn } from "../../../shared/model/fixed-address.js";
+import { fixedAddressesOn } from "../../../shared/model/fixed-address.js";
 import type { Network, NetworkAddresses, ServiceEndpoint } from "../../../shared/model/network.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -26,17 +26,18 @@ export function allocateVips(
   const allocated: NetworkAddresses[] = [];
   for (const network of networks) {
     const own = present.get(network.id);
-    const fixed = fixedAddressOn(owner?.frame, network);
-    const former = fixedAddressOn(owner?.previous?.frame, network);
-    if (own !== undefined && fixed === undefined && former === undefined) {
+    const fixed = fixedAddressesOn(owner?.frame, network);
+    const former = fixedAddressesOn(owner?.previous?.frame, network);
+    if (own !== undefined && fixed.length + former.length === 0) {
       allocated.push(own);
       continue;
     }
     const held = (own?.addresses ?? []).filter(
-      (address) => address !== former || address === fixed,
+      (address) => !former.includes(address) || fixed.includes(address),
     );
-    if (fixed !== undefined && !held.includes(fixed) && resources.allocateFixed(network, fixed))
-      held.unshift(fixed);
+    for (const address of fixed.toReversed())
+      if (!held.includes(address) && resources.allocateFixed(network, address))
+        held.unshift(address);
     const result = resources.allocate(network, "service", nowMs, held);
     const addresses = result.kind === "failed" ? held : [...held, ...result.addresses];
     if (addresses.length > 0) allocated.push({ networkId: network.id, addresses });
@@ -52,7 +53,7 @@ export function hasFixedAddresses(
 ): boolean {
   return (endpoint?.vips ?? []).every(({ addresses, networkId }) => {
     const network = view.network(networkId);
-    const fixed = network && fixedAddressOn(frame, network);
-    return fixed === undefined || addresses.includes(fixed);
+    const fixed = network === undefined ? [] : fixedAddressesOn(frame, network);
+    return fixed.every((address) => addresses.includes(address));
   });
 }

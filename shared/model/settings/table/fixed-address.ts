@@ -1,18 +1,22 @@
-/** The setting for Compose's `ipv4_address`. */
-import ipaddr from "ipaddr.js";
-
+/** The setting for Compose's `ipv4_address` and `ipv6_address`. */
+import { canonicalAddress, isHostAddress } from "../../ip-address.js";
 import { group } from "../setting.js";
 import type { Syntax } from "../syntax.js";
 
-/** The keys are the names of the networks. */
-const ADDRESSES: Syntax<ReadonlyMap<string, string>> = {
-  expected: "a list of networks with IPv4 addresses, such as front=172.20.0.5,back=172.21.0.5",
+export interface FixedAddress {
+  /** The name of the network. */
+  readonly network: string;
+  readonly address: string;
+}
+
+const ADDRESSES: Syntax<readonly FixedAddress[]> = {
+  expected: "a list of networks with addresses, such as front=172.20.0.5,front=fd00::5",
   parse(text) {
-    const addresses = new Map<string, string>();
+    const addresses: FixedAddress[] = [];
     for (const word of text.split(",")) {
       const [, network, address = ""] = /^([^=]+)=(.*)$/.exec(word.trim()) ?? [];
-      if (network === undefined || !ipaddr.IPv4.isValidFourPartDecimal(address)) return undefined;
-      addresses.set(network, address);
+      if (network === undefined || !isHostAddress(address)) return undefined;
+      addresses.push({ network, address: canonicalAddress(address) });
     }
     return addresses;
   },
@@ -27,10 +31,6 @@ export const FIXED_ADDRESS = group(
     unknown: "ignored",
   },
   {
-    ipv4: {
-      summary: "Give the service these virtual IPs",
-      syntax: ADDRESSES,
-      role: "operator",
-    },
+    fixed: { summary: "Give the service these virtual IPs", syntax: ADDRESSES, role: "operator" },
   },
 );

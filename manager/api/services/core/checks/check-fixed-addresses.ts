@@ -6,7 +6,7 @@ import {
   FIXED_ADDRESS_FORMAT,
   FIXED_ADDRESS_LABEL,
   fixedAddresses,
-  fixedAddressOn,
+  fixedAddressesOn,
 } from "../../../../../shared/model/fixed-address.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import {
@@ -35,8 +35,8 @@ interface Spec {
  */
 export function checkFixedAddresses(view: StoreView, id: ServiceId, spec: Spec): void {
   const addresses = fixedAddresses(spec.frame);
-  if (addresses.size > 0) checkReadableByManagers(view, FIXED_ADDRESS_FORMAT);
-  for (const [name, address] of addresses) {
+  if (addresses.length > 0) checkReadableByManagers(view, FIXED_ADDRESS_FORMAT);
+  for (const { address, network: name } of addresses) {
     const network = networksOf(view, spec.template).find((own) => networkName(own.spec) === name);
     const problem =
       network === undefined
@@ -68,7 +68,9 @@ function addressProblem(
     return `is not an address for a host in network ${name}, which has ${subnets.map(({ cidr }) => cidr).join(" and ")}`;
   const other = view
     .services()
-    .find((service) => service.id !== id && fixedAddressOn(service.frame, network) === address);
+    .find(
+      (service) => service.id !== id && fixedAddressesOn(service.frame, network).includes(address),
+    );
   return other && `in network ${name} belongs to service ${serviceName(other.frame)}`;
 }
 
@@ -79,10 +81,12 @@ export function fixedAddressWarnings(
   template: TaskSpec,
 ): string[] {
   const warnings: string[] = [];
-  for (const network of networksOf(view, template)) {
-    const address = fixedAddressOn(service.frame, network);
-    const holder = address && holderOf(view, service, { address, network });
-    if (holder)
+  const claims = networksOf(view, template).flatMap((network) =>
+    fixedAddressesOn(service.frame, network).map((address) => ({ address, network })),
+  );
+  for (const { address, network } of claims) {
+    const holder = holderOf(view, service, { address, network });
+    if (holder !== undefined)
       warnings.push(
         `its fixed address ${address} is in use by ${holder}, and leads to the service only once it is free. Choose another address, or remove the stack and deploy it again, which keeps its volumes.`,
       );
@@ -99,7 +103,10 @@ function holderOf(
     all.some(({ addresses, networkId }) => networkId === network.id && addresses.includes(address));
   const service = view.services().find((other) => other.id !== id && isIn(allVips(other.endpoint)));
   // A service gives up an address that was fixed until its last change.
-  if (service !== undefined && fixedAddressOn(service.previous?.frame, network) !== address)
+  if (
+    service !== undefined &&
+    !fixedAddressesOn(service.previous?.frame, network).includes(address)
+  )
     return `service ${serviceName(service.frame)}`;
   const node = view.nodes().find(({ gateways }) => isIn(gateways));
   if (node !== undefined) return `host ${nodeHostname(node)}`;
