@@ -263,6 +263,18 @@ test("secrets and configs are read-only mounts, before the engine's resolver fil
   });
 });
 
+test("a health check that asks its own service reaches the task", () => {
+  const spec = {
+    ContainerSpec: { Healthcheck: { Test: ["CMD", "curl", "http://web"] } },
+    Networks: [{ Target: "n", Aliases: ["web"] }],
+  };
+  const attachments = [{ networkId: "n", addresses: ["10.1.0.5"] }];
+  const network = { mode: "n", resolvConf: "/r", nameservers: [], attachments, endpoints: {} };
+  expect(
+    containerConfig({ spec, hostPorts: [], values: VALUES, labels: {}, network }),
+  ).toMatchObject({ HostConfig: { ExtraHosts: ["web:10.1.0.5"] } });
+});
+
 test("system labels override the user's", () => {
   const spec = { ContainerSpec: { Labels: { a: "user", b: "user" } } };
   const config = containerConfig({ spec, hostPorts: [], values: VALUES, labels: { a: "system" } });

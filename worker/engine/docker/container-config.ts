@@ -33,6 +33,7 @@ import {
   secretVariables,
 } from "../../../shared/template/core/secret-variables.js";
 import { genericEnvironment } from "../core/generic-environment.js";
+import { type OwnAddresses, ownNames } from "../core/own-names.js";
 import type { Confinement } from "./confiner.js";
 import type { FileMount } from "./file-mounts.js";
 import { engineSecurityOptions, optionFields, type TaskDevices } from "./option-config.js";
@@ -63,6 +64,7 @@ export interface ConfiguredNetwork {
   readonly resolvConf: string;
   /** These serve programs that ask the engine's resolver, 127.0.0.11, before it is redirected. */
   readonly nameservers: readonly string[];
+  readonly attachments?: readonly OwnAddresses[];
   /** Top-level fields, outside `HostConfig`. */
   readonly endpoints: ContainerConfig;
 }
@@ -153,7 +155,9 @@ function hostConfig(
       DnsSearch: nonEmpty(container.DNSConfig?.Search),
       DnsOptions: nonEmpty(container.DNSConfig?.Options),
     }),
-    ExtraHosts: nonEmpty(extraHosts(container.Hosts ?? [])),
+    ExtraHosts: nonEmpty(
+      extraHosts([...(container.Hosts ?? []), ...ownNames(spec, network?.attachments ?? [])]),
+    ),
     GroupAdd: nonEmpty(container.Groups),
     ReadonlyRootfs: container.ReadOnly,
     Init: container.Init,

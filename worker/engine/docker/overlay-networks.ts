@@ -335,7 +335,8 @@ export function configuredNetwork(
   const mode = attachments[0]?.engineName ?? "none";
   const nameservers =
     engineResolvers ?? attachments.flatMap(({ subnets }) => subnets.map(({ gateway }) => gateway));
-  return { mode, resolvConf, nameservers, endpoints: endpointsConfig(attachments, api) };
+  const endpoints = endpointsConfig(attachments, api);
+  return { mode, resolvConf, nameservers, attachments, endpoints };
 }
 
 /** The network fields of a container's body: all networks, or only the first on older engines. */
