@@ -71,15 +71,17 @@ function isMeantForNodes({ kind, text }: Token): boolean {
 
 type Replace = (text: string) => string;
 
-/** Replaces each value in which nodes expand placeholders. */
+/**
+ * Replaces each value in which nodes expand placeholders. The names of hosts and volumes are left out: they cannot
+ * contain braces, so the managers should refuse a misspelled placeholder there.
+ */
 function mapTemplates(spec: ServiceSpec, replace: Replace): ServiceSpec {
   const container = spec.TaskTemplate?.ContainerSpec;
   if (container === undefined) return spec;
-  const { Env, Hostname, Mounts } = container;
+  const { Env, Mounts } = container;
   const ContainerSpec = {
     ...container,
     ...(Env && { Env: Env.map((entry) => entry.replace(/(?<==).*/s, replace)) }),
-    ...(Hostname !== undefined && { Hostname: replace(Hostname) }),
     ...(Mounts && { Mounts: Mounts.map((mount) => mapMount(mount, replace)) }),
   };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
@@ -97,7 +99,7 @@ function mapMount(mount: Mount, replace: Replace): Mount {
   };
   return {
     ...mount,
-    ...(Source !== undefined && { Source: replace(Source) }),
+    ...(Source !== undefined && mount.Type === "bind" && { Source: replace(Source) }),
     ...(Target !== undefined && { Target: replace(Target) }),
     ...(volume && { VolumeOptions }),
   };
