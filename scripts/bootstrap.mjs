@@ -46,6 +46,7 @@ const BUILD_INPUTS = [
   "scripts/bundled-libraries.mjs",
   "scripts/manual-files.mjs",
   "deploy/config/skepd.yaml",
+  "worker/volumes/mounts/merge-settings.sh",
   "worker/volumes/pool/pool.sh",
   ...["deploy/debian", "deploy/recipes"].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })

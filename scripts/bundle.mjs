@@ -31,8 +31,8 @@ const AWS_PROGRAMS = programsIn(AWS_FOLDER);
 /** Hosts get it as one file. */
 const PORT_PROBE = join("cli", "cluster", "port-probe-main.ts");
 
-/** `skepd` passes it to the helper container of its pool. */
-const POOL_SCRIPT = join("worker", "volumes", "pool", "pool.sh");
+/** `skepd` passes them to its helper containers. */
+const HELPER_SCRIPTS = ["worker/volumes/mounts/merge-settings.sh", "worker/volumes/pool/pool.sh"];
 
 /** koffi looks for its native code in a folder of its name beside that of the chunks. */
 const NATIVE_PLATFORMS = ["linux_x64", "linux_arm64", "linux_armhf", "musl_x64", "musl_arm64"];
@@ -65,7 +65,7 @@ for (const platform of NATIVE_PLATFORMS) {
 }
 // The compiler's output needs the script too, for the programs that run without the bundle.
 for (const folder of [OUTPUT, join(ROOT, "dist")])
-  cpSync(join(ROOT, POOL_SCRIPT), join(folder, POOL_SCRIPT));
+  for (const script of HELPER_SCRIPTS) cpSync(join(ROOT, script), join(folder, script));
 cpSync(join(ROOT, "deploy", "recipes"), join(OUTPUT, "recipes"), { recursive: true });
 // `skep cluster` makes the package for hosts from these and the bundle itself.
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });

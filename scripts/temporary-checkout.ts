@@ -35,6 +35,7 @@ const TOOLING = [
   "tsconfig.build.json",
   "tsconfig.core.json",
   "tsconfig.json",
+  "worker/volumes/mounts/merge-settings.sh",
   "worker/volumes/pool/pool.sh",
 ];
 

@@ -88,7 +88,10 @@ describe("a directory of the project", () => {
       "create volume myshop_db-data for ./db/data, with the key db-data\n",
     );
     expect([await mounts(), await mounts("reader")]).toEqual([["db-data:/d"], ["db-data:/r:ro"]]);
-    expect(await deploy(both("db-data", "volumes: { db-data: }"))).toContain(UNCHANGED);
+    await deploy(both("db-data", "volumes: { db-data: }"));
+    expect(await mounts()).toEqual(["db-data:/d"]);
+    // Release 0.5.0 has deployed the directory with these very specs.
+    expect(await deploy(both("./db/data"))).toContain(UNCHANGED);
     await deploy(both("./db/data", "volumes: { db-data: { x-backup: { schedule: '@daily' } } }"));
     expect(await project.output("backup ls")).toContain("myshop_db-data");
   });
@@ -105,7 +108,7 @@ describe("a directory of the project", () => {
     const tomorrow = new Date(Math.max(Date.now(), project.swarm.clock.wallMs()) + 86_400_000);
     utimesSync(join(project.folder.path, "data/base/1"), tomorrow, tomorrow);
     expect(await deploy(compose)).toMatch(
-      /nothing has changed[^]*data has changed, but its data is not sent/,
+      /nothing has changed[^]*does not get the data that .*data has now/,
     );
     rmSync(join(project.folder.path, "data"), { recursive: true });
     expect(await deploy(compose)).toContain(UNCHANGED);
@@ -145,6 +148,27 @@ describe("a directory of the project", () => {
     project.folder.write("conf/app.db", BINARY);
     await deploy(file({ web: ["./conf:/c"] }));
     expect(await settings()).toEqual(["/c", "/c/logo.png"]);
+  });
+
+  test("gets no untracked files once it exists, and keeps those that it has", async () => {
+    project.folder.write("conf/app.yml", "1");
+    execFileSync("sh", ["-c", "git init -q && git add ."], { cwd: project.folder.path });
+    project.folder.write("conf/local.yml", "1");
+    const compose = file({ web: ["./conf:/c", "./data:/d"] });
+    await deploy(compose);
+    project.folder.write("data/users.json", "{}");
+    expect(await deploy(compose)).toContain("does not get the data");
+    expect(await settings()).toEqual(["/c", "/c/app.yml", "/c/local.yml:keep"]);
+  });
+
+  test("keeps its data when its mount is split, or a clash of names ends", async () => {
+    const named = "  db: { image: db, volumes: [data:/d] }\nvolumes: { data: }";
+    await deploy(file({ web: ["./data:/data"] }, named));
+    const [before = ""] = await mounts();
+    await deploy(file({ web: ["./data:/data"] }));
+    expect(await mounts()).toEqual([before]);
+    await deploy(file({ web: ["./data/files:/files"] }));
+    expect(await mounts()).toEqual([`${before.split(":")[0]}/files:/files`]);
   });
 
   test("that is empty keeps its owner, also for a checkout without it, unless it is only a placeholder", async () => {
@@ -202,10 +226,15 @@ describe("a single file", () => {
     expect(await deploy(compose)).toContain(UNCHANGED);
   });
 
-  test("that is deployed read-only stays so", async () => {
+  test("that is deployed read-only stays so, until the file declares its volume", async () => {
     project.folder.write("app.yml", "a");
     await deploy(file({ web: ["./app.yml:/app.yml:ro"] }));
-    expect(await deploy(file({ web: ["./app.yml:/app.yml"] }))).toContain(UNCHANGED);
+    const services = { web: ["./app.yml:/app.yml:rw"] };
+    expect(await deploy(file(services))).toMatch(
+      /nothing has changed[^]*add app.yml to the top-level/,
+    );
+    await deploy(file(services, "volumes: { app.yml: }"));
+    expect(await mounts()).toEqual(["app.yml.skep-file/file:/app.yml"]);
   });
 
   test("is all that an operator's task gets of its volume", async () => {
@@ -235,6 +264,13 @@ describe("an absolute path", () => {
     await deploy(file({ web: ["/people/a/data:/data"] }));
     await deploy(file({ web: ["/people/b/data:/data"] }));
     expect(await mounts()).toEqual(["people-a-data:/data"]);
+  });
+
+  test("takes no volume by its name if a host has it", async () => {
+    await deploy(file({ web: ["data:/d"] }, "volumes: { data: }"));
+    disks.paths.add(`${await hostOf()}:/data`);
+    await deploy(file({ web: ["/data:/d"] }));
+    expect(await mounts()).toEqual(["/data:/d"]);
   });
 
   test("stays a directory while a host cannot be asked", async () => {

@@ -172,7 +172,7 @@ describe("files beside the Compose file", () => {
     mkdirSync(join(folder.path, "conf/none"));
     const { stderr } = await deploy(folder);
     expect(stderr).toBe(
-      "compose.yaml:2: services.web.volumes: own.conf is shipped read-only; add :ro to confirm that, or :rw if a task writes to it\n",
+      "compose.yaml:2: services.web.volumes: own.conf is shipped read-only; add :ro to confirm that, or add own.conf to the top-level volumes if a task writes to it\n",
     );
     const { Configs = [], Secrets = [], Mounts } = (await templateOf()).ContainerSpec ?? {};
     const modes = (files: typeof Secrets) =>

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
@@ -92,6 +93,11 @@ async function* pieces(bytes: Buffer): AsyncIterable<Buffer> {
 test("an archive of a volume passes unchanged", async () => {
   const bytes = archive("pax", "volume");
   expect(await check(bytes)).toEqual(bytes);
+});
+
+test("an archive for the volume of a single file has no symbolic link", async () => {
+  const checked = checkedArchive(pieces(archive("pax", "volume")), "whole", "refuse");
+  await expect(buffer(checked)).rejects.toThrow('contains the symbolic link "volume/link"');
 });
 
 test.each<[string, () => Buffer, string]>([

@@ -16,11 +16,13 @@ const PATH_LENGTH_MAX = 8_192;
  * Passes the archive on and fails before its end if it is incomplete or not a volume's archive: the
  * engine would accept both, and leave out files.
  * @param trailer `cut`: of the blocks of zeros at the end, only the first is passed on
+ * @param symbolicLinks `refuse`: the archive must have none
  * @throws InvalidArgumentError, and what `content` throws
  */
 export async function* checkedArchive(
   content: AsyncIterable<Uint8Array>,
   trailer: "whole" | "cut" = "whole",
+  symbolicLinks: "allow" | "refuse" = "allow",
 ): AsyncIterable<Uint8Array> {
   const links = new Set<string>();
   const check = (name: string): string => {
@@ -47,7 +49,12 @@ export async function* checkedArchive(
     entry: ({ path, target, type }) => {
       const normalized = check(path);
       if (kindOf(type) === "hard-link") check(target);
-      if (kindOf(type) === "symbolic-link") links.add(normalized);
+      if (kindOf(type) !== "symbolic-link") return;
+      if (symbolicLinks === "refuse")
+        throw new InvalidArgumentError(
+          `the archive contains the symbolic link ${JSON.stringify(path)}, which this volume cannot have`,
+        );
+      links.add(normalized);
     },
   });
   for await (const chunk of content) {

@@ -2,6 +2,7 @@
 import { NotFoundError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { nodeHostname } from "../../shared/model/node.js";
+import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
 import { TarReader } from "../../shared/tar/tar-reader.js";
 import type { VolumesOfNodes } from "./api-fixture.js";
 import type { SimulatedSwarm } from "./simulated-swarm.js";
@@ -23,13 +24,13 @@ export class SimulatedDisks implements VolumesOfNodes {
     return this.read();
   }
 
-  write: VolumesOfNodes["write"] = async (nodeId, { name }, archive) => {
+  write: VolumesOfNodes["write"] = async (nodeId, volume, archive) => {
     const content: string[] = [];
     const reader = new TarReader({
       entry: ({ mode, path }) => content.push(`${path} ${mode.toString(8)}`),
     });
     for await (const chunk of archive) reader.write(chunk);
-    await this.#fill(nodeId, name, content);
+    await this.#fill(nodeId, volume, content);
   };
 
   carryOut: VolumesOfNodes["carryOut"] = async (nodeId, order) => {
@@ -38,14 +39,17 @@ export class SimulatedDisks implements VolumesOfNodes {
     if (!this.paths.has(`${this.#hostOf(nodeId)}:${path}`)) throw new NotFoundError("path", path);
     if (order.kind !== "import") return;
     if (path === this.failingPath) throw new UnavailableError("the disk is full");
-    await this.#fill(nodeId, order.name, [path]);
+    await this.#fill(nodeId, order, [path]);
   };
 
-  async #fill(nodeId: NodeId, name: string, content: string[]): Promise<void> {
+  async #fill(nodeId: NodeId, { labels, name }: NewVolume, content: string[]): Promise<void> {
     const host = this.#hostOf(nodeId);
     this.filled.set(name, { host, content });
-    const { Volumes } = this.swarm.api.store.committed.node(nodeId)!.description!;
-    await this.swarm.report(host, { Volumes: { ...Volumes, [name]: "" } });
+    const { VolumeDetails, Volumes } = this.swarm.api.store.committed.node(nodeId)!.description!;
+    await this.swarm.report(host, {
+      Volumes: { ...Volumes, [name]: "" },
+      VolumeDetails: { ...VolumeDetails, [name]: { ID: `${host}${name}`, Labels: labels ?? {} } },
+    });
   }
 
   #hostOf(nodeId: NodeId): string {

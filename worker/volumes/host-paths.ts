@@ -4,7 +4,7 @@ import type { MountSettings } from "dockerode";
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { EngineResponseError } from "../../shared/engine/engine-client.js";
 import { FailedPreconditionError, NotFoundError } from "../../shared/errors/cluster-error.js";
-import { containsPath } from "../../shared/model/volumes/host-directories.js";
+import { pathsOverlap } from "../../shared/model/volumes/host-directories.js";
 import type { VolumeEngine } from "./volume-engine.js";
 
 export function directoryMount(Source: string, Target: string): MountSettings {
@@ -31,17 +31,28 @@ export async function findPath(
   }
 }
 
-/** @throws FailedPreconditionError if a running container writes to the directory, or to one inside it */
+/**
+ * Makes sure that no container writes to the directory.
+ * @param before the result of an earlier call. A container that has started and ended since then counts too.
+ * @returns the ids of the ended containers that could write there
+ * @throws FailedPreconditionError
+ */
 export async function checkUnwritten(
   engine: VolumeEngine,
   path: string,
+  before: readonly string[] | undefined,
   signal: AbortSignal,
-): Promise<void> {
-  const containers = await dockerodeOf(engine.client, signal).listContainers();
-  const writer = containers.find(({ Mounts }) =>
-    Mounts.some(({ RW, Source, Type }) => Type === "bind" && RW && containsPath(path, Source)),
+): Promise<string[]> {
+  const containers = await dockerodeOf(engine.client, signal).listContainers({ all: true });
+  const writers = containers
+    .filter(({ State }) => State !== "created")
+    .filter(({ Mounts }) =>
+      Mounts.some(({ RW, Source, Type }) => Type === "bind" && RW && pathsOverlap(path, Source)),
+    );
+  const writer = writers.find(
+    ({ Id, State }) => State !== "exited" || before?.includes(Id) === false,
   );
-  if (writer === undefined) return;
+  if (writer === undefined) return writers.map(({ Id }) => Id);
   const name = writer.Names[0]?.replace(/^\//, "") ?? writer.Id;
-  throw new FailedPreconditionError(`container ${name} still writes to ${path}`);
+  throw new FailedPreconditionError(`container ${name} writes to ${path}`);
 }

@@ -23,6 +23,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { newId, type TaskId } from "../../shared/model/ids.js";
 import type { Labels } from "../../shared/model/settings/setting.js";
+import { isFileVolumeName } from "../../shared/model/volumes/file-volumes.js";
 import {
   VOLUME_COPY_LABEL,
   VOLUME_RESTORED_LABEL,
@@ -112,10 +113,11 @@ export class VolumeContent {
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
+    const links = isFileVolumeName(volume.name) ? "refuse" : "allow";
     await this.#create(volume, {}, signal, async (container) => {
       // With the whole trailer, newer engines answer and hang up before the request has ended.
       const upload = (until: AbortSignal): Promise<void> =>
-        this.#upload(container, checkedArchive(content, "cut"), until);
+        this.#upload(container, checkedArchive(content, "cut", links), until);
       await this.#options.guard.whileRoom("the restore", upload, signal);
       await this.#sync(volume.name, signal);
     });
@@ -152,10 +154,10 @@ export class VolumeContent {
   /** Creates a volume with the content of a directory of the host. @throws as `write` */
   async import(volume: NewVolume, path: string, signal: AbortSignal): Promise<void> {
     await this.findPath(path, signal);
-    await checkUnwritten(this.#engine, path, signal);
+    const before = await checkUnwritten(this.#engine, path, undefined, signal);
     await this.#create(volume, {}, signal, async () => {
       await this.#options.copier.import(path, volume.name, signal);
-      await checkUnwritten(this.#engine, path, signal);
+      await checkUnwritten(this.#engine, path, before, signal);
     });
   }
 

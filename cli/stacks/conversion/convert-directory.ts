@@ -37,29 +37,35 @@ export async function convertDirectory(
   const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
   const project = readProject(context, flags, { ...reading, stackName: stack });
   const hostData = await context.client.request("GET /skep/v1/host-data");
-  const specs = all.map(({ Spec }) => Spec);
-  const conversion = planConversion(project, specs, hostData, path);
+  const volumes = await context.client.request("GET /skep/v1/volume-status");
+  const cluster = { deployed: all.map(({ Spec }) => Spec), volumes };
+  const conversion = planConversion(project, cluster, hostData, path);
   const services = all.filter(({ Spec }) => conversion.services.includes(serviceName(Spec)));
   const question = `${conversion.services.join(", ")} will be stopped while ${path} is copied. Continue?`;
   if (shouldConfirm(context, flags)) await confirm(context, question, "nothing was converted");
 
   // After Ctrl-C the services must still start again.
   const client = context.client.with({ signal: new AbortController().signal });
-  const steady = { ...context, client };
+  const uninterrupted = { ...context, client };
   const running = services.filter(({ Spec }) => replicasOf(Spec) > 0);
   try {
     await stop(context, running);
-    await copy(context, steady, stack, conversion);
+    await copy(context, uninterrupted, stack, conversion);
   } catch (error) {
-    for (const { ID, Spec } of running) await scale(steady, ID, replicasOf(Spec));
+    for (const { ID, Spec } of running) await scale(uninterrupted, ID, replicasOf(Spec));
+    throw error;
+  }
+  // No service starts before all have the volume, or their writes would go to two places.
+  try {
+    for (const { ID } of services)
+      await update(uninterrupted, ID, (spec) => withConvertedMounts(spec, project, conversion));
+  } catch (error) {
+    printLine(context.stderr, `The services stay stopped. ${recoveryAdvice(running)}`);
     throw error;
   }
   const updated = new Map<string, DeployedService>();
-  for (const { ID, Spec } of services) {
-    const change = (spec: ServiceSpec): ServiceSpec =>
-      withReplicas(withConvertedMounts(spec, project, conversion), replicasOf(Spec));
-    updated.set(serviceName(Spec), await update(steady, ID, change));
-  }
+  for (const { ID, Spec } of running)
+    updated.set(ID, await scale(uninterrupted, ID, replicasOf(Spec)));
   await rollOut(context, {
     stack,
     services: running.map(({ ID, Spec: spec }) => {
@@ -68,8 +74,7 @@ export async function convertDirectory(
     }),
     progress: "shown",
     timeoutMs: TIMEOUT_MS,
-    deploy: ({ id, spec }) =>
-      Promise.resolve(updated.get(serviceName(spec)) ?? { id, before: undefined }),
+    deploy: ({ id }) => Promise.resolve(updated.get(id) ?? { id, before: undefined }),
   });
   const keys = conversion.volumes.map(({ key }) => key).join(", ");
   printLine(
@@ -81,10 +86,9 @@ export async function convertDirectory(
 async function stop(context: CommandContext, services: readonly Service[]): Promise<void> {
   const { client, clock, stdout } = context;
   if (services.length === 0) return;
-  const sizes = services.map(({ Spec }) => `${serviceName(Spec)}=${replicasOf(Spec)}`).join(" ");
   printLine(
     stdout,
-    `Stopping the services. If this command is killed, run: skep service scale ${sizes}`,
+    `Stopping the services. If this command is killed, they stay stopped. ${recoveryAdvice(services)}`,
   );
   for (const { ID } of services) await scale(context, ID, 0);
   const poller = new Poller(context);
@@ -96,27 +100,33 @@ async function stop(context: CommandContext, services: readonly Service[]): Prom
   }
 }
 
+/** A deployment gives all services the volume if one has it, and otherwise changes nothing. */
+function recoveryAdvice(services: readonly Service[]): string {
+  const sizes = services.map(({ Spec }) => `${serviceName(Spec)}=${replicasOf(Spec)}`);
+  return `To start them, run \`skep deploy\`, and then \`skep service scale ${sizes.join(" ")}\`.`;
+}
+
 /** A failure leaves no volume, because the services then go on with the directory. */
 async function copy(
   context: CommandContext,
-  steady: CommandContext,
+  uninterrupted: CommandContext,
   stack: string,
   { nodeId: node, volumes }: Conversion,
 ): Promise<void> {
   const created: string[] = [];
   try {
-    for (const { name, path } of volumes) {
+    for (const { directory, name, path } of volumes) {
       printLine(context.stdout, `Copying ${path} to volume ${name}`);
       await context.client.request("POST /skep/v1/stacks/:id/volumes/:volume/import", {
         id: stack,
         volume: name,
-        query: { node, path },
+        query: { node, path, directory },
       });
       created.push(name);
     }
   } catch (error) {
     for (const id of created)
-      await unless("failed", steady.client.request("DELETE /skep/v1/volumes/:id", { id }));
+      await unless("failed", uninterrupted.client.request("DELETE /skep/v1/volumes/:id", { id }));
     throw error;
   }
 }

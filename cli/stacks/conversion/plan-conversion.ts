@@ -9,11 +9,12 @@ import {
   targetAndOptions,
   withOptionLabels,
 } from "../../../shared/model/container-options.js";
+import { DIRECTORY_LABEL } from "../../../shared/model/volumes/directory-volumes.js";
 import { containsPath, pathsOverlap } from "../../../shared/model/volumes/host-directories.js";
 import { UsageError } from "../../errors.js";
 import { bindMountsOf, isDeployedAsBind } from "../directories/bind-mounts.js";
 import { looksLikeFile } from "../directories/file-kinds.js";
-import { VolumeNames } from "../directories/volume-names.js";
+import { type ClusterFacts, VolumeNames } from "../directories/volume-names.js";
 import type { Project } from "../project.js";
 import { mountOf } from "../specs/mounts.js";
 
@@ -27,6 +28,8 @@ export interface Conversion {
 
 interface ConvertedVolume {
   readonly path: string;
+  /** The value of its label. */
+  readonly directory: string;
   readonly key: string;
   readonly name: string;
 }
@@ -34,12 +37,13 @@ interface ConvertedVolume {
 /** @throws UsageError */
 export function planConversion(
   project: Project,
-  deployed: readonly ServiceSpec[],
+  cluster: ClusterFacts,
   hostData: readonly HostData[],
   path: string,
 ): Conversion {
+  const { deployed } = cluster;
   const all = bindMountsOf(project, deployed);
-  const names = new VolumeNames(project, all);
+  const names = new VolumeNames(project, all, cluster);
   const binds = all.filter((mount) => isDeployedAsBind(mount));
   const outer = binds.find(({ source }) => source !== path && containsPath(source, path));
   if (outer !== undefined)
@@ -60,8 +64,18 @@ export function planConversion(
     );
   const volumes = [...new Set(inside.map(({ source }) => source))].sort().map((source) => {
     const key = names.keyOf(source);
-    return { path: source, key, name: names.nameOf(key, "directory") };
+    return {
+      path: source,
+      directory: names.pathOf(source),
+      key,
+      name: names.nameOf(key, "directory"),
+    };
   });
+  const leftover = volumes.find(({ name }) => names.exists(name));
+  if (leftover !== undefined)
+    throw new UsageError(
+      `volume ${leftover.name} exists already, and the services do not use it: if you need nothing of it, run \`skep volume rm ${leftover.name}\``,
+    );
   const users = deployed.filter((spec) => mountsOf(spec).some((mount) => isWithin(mount, path)));
   const unknown = users
     .flatMap(mountsOf)
@@ -94,7 +108,11 @@ export function withConvertedMounts(
   { volumes }: Conversion,
 ): ServiceSpec {
   const definitions = new Map(
-    volumes.map(({ key, name }) => [key, { ...model.volumes?.get(key), name }]),
+    volumes.map(({ directory, key, name }) => {
+      const declared = model.volumes?.get(key);
+      const labels = new Map([...(declared?.labels ?? []), [DIRECTORY_LABEL, directory]]);
+      return [key, { ...declared, name, labels }];
+    }),
   );
   const before = mountsOf(spec);
   const Mounts = before.flatMap((mount) => {

@@ -39,8 +39,8 @@ export async function warnOfKeptSettings(
       if (present === undefined || present.equals(context.readFile(file))) continue;
       const exec = `skep exec -T ${service}`;
       const lines = [
-        `WARNING: ${mount.key} does not have your version of ${shownPath(file)}, because a task has changed that file.`,
-        `to see the task's version, run: ${exec} cat ${shellWord(target)}`,
+        `WARNING: ${mount.key} does not have your version of ${shownPath(file)}, because its volume has another one, which a task may have written.`,
+        `to see that version, run: ${exec} cat ${shellWord(target)}`,
         `to overwrite it, run: ${exec} tee ${shellWord(target)} <${shellWord(shownPath(file))} >/dev/null && skep restart ${service}`,
       ];
       printLine(context.stderr, lines.join("\n  "));

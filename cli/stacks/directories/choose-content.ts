@@ -3,16 +3,24 @@ import { statSync } from "node:fs";
 import { join, posix } from "node:path";
 
 import { containerOptions } from "../../../shared/model/container-options.js";
+import { parseSettingEntry } from "../../../shared/model/volumes/directory-volumes.js";
 import { containsPath } from "../../../shared/model/volumes/host-directories.js";
 import type { Caller } from "../../images/programs.js";
+import type { Project } from "../project.js";
 import { targetsOf } from "./bind-mounts.js";
 import type { ChosenVolume } from "./choose-volumes.js";
 import { looksLikeData } from "./file-kinds.js";
-import { isText, type LocalEntry, readContent, trackedFiles } from "./local-content.js";
+import {
+  isText,
+  type LocalContent,
+  type LocalEntry,
+  readContent,
+  trackedFiles,
+} from "./local-content.js";
 import { fitsConfig, fitsFolder } from "./local-files.js";
 
 export interface DirectoryVolume extends ChosenVolume {
-  /** The volume is new, and begins with the project's files, owners and modes. */
+  /** The volume is new, and the client creates it with the project's files, owners and modes. */
   readonly isSeeded: boolean;
   /** The project has the directory, and nothing in it. */
   readonly isEmpty: boolean;
@@ -20,6 +28,8 @@ export interface DirectoryVolume extends ChosenVolume {
   readonly inner: readonly string[];
   /** The files whose edits arrive, relative to the source. The path of a single file is empty. */
   readonly settings: readonly string[];
+  /** The settings that Git does not track, although the project is in a repository. */
+  readonly untracked: readonly string[];
   /** When the project's other files last changed. It is undefined if there are none. */
   readonly dataChangedAtMs: number | undefined;
 }
@@ -27,64 +37,91 @@ export interface DirectoryVolume extends ChosenVolume {
 interface ContentInput {
   readonly caller: Caller;
   readonly all: readonly ChosenVolume[];
-  /** The project's directory. */
-  readonly folder: string;
+  readonly project: Project;
 }
 
 export async function chooseContent(
-  volume: ChosenVolume,
+  chosen: ChosenVolume,
   input: ContentInput,
 ): Promise<DirectoryVolume> {
-  const { isLocal, isNew, shape, source } = volume;
-  const inner = input.all
-    .map((other) => other.source)
-    .filter((other) => other !== source && containsPath(source, other));
-  const without = { isSeeded: false, isEmpty: false, settings: [], dataChangedAtMs: undefined };
-  const empty = { ...volume, ...without, inner };
-  if (!isLocal) return empty;
+  const { isLocal, shape, source } = chosen;
+  const others = input.all.filter((other) => other !== chosen);
+  // An outer volume that exists counts as having the files of each inner path without a volume.
+  const hasNewOuter = others.some(
+    (outer) => outer.isLocal && canSeed(outer, input) && containsPath(outer.source, source),
+  );
+  const volume: DirectoryVolume = {
+    ...chosen,
+    isSeeded: canSeed(chosen, input) && hasNewOuter,
+    isEmpty: false,
+    inner: others.map((other) => other.source).filter((other) => containsPath(source, other)),
+    settings: [],
+    untracked: [],
+    dataChangedAtMs: undefined,
+  };
+  if (!isLocal) return volume;
+  const seeded = { ...volume, isSeeded: canSeed(chosen, input) };
   if (shape === "file") {
     const { mtimeMs, size } = statSync(source);
     const isSetting = size > 0 && fitsConfig(size) && !looksLikeData(source) && isText(source);
-    const content = isSetting ? { settings: [""] } : { dataChangedAtMs: mtimeMs };
-    return { ...empty, ...content, isSeeded: isNew };
+    return { ...seeded, ...(isSetting ? { settings: [""] } : { dataChangedAtMs: mtimeMs }) };
   }
-  const content = readContent(source, (path) => inner.includes(path));
+  const content = readContent(source, (path) => volume.inner.includes(path));
   const isEmpty = content.isComplete && content.entries.length === 0;
   // A checkout's owner says nothing about the task's user, so the image decides.
-  if (isEmpty && content.hasPlaceholders) return empty;
-  const settings = await chooseSettings(volume, content, input);
+  if (isEmpty && content.hasPlaceholders) return volume;
+  const tracked = await trackedFiles(input.caller, source);
+  const settings = chooseSettings(volume, content, tracked, input.project.folder);
+  const untracked = settings.filter((path) => tracked?.includes(path) === false);
+  const dataChangedAtMs = lastChangeMs(content, settings);
+  return { ...seeded, isEmpty, settings, untracked, dataChangedAtMs };
+}
+
+/** A volume with options of its own, such as a share, has its content elsewhere. */
+function canSeed({ isNew, key }: ChosenVolume, { project }: ContentInput): boolean {
+  const {
+    driver = "local",
+    driver_opts: options,
+    external,
+  } = project.model.volumes?.get(key) ?? {};
+  return isNew && driver === "local" && options === undefined && external !== true;
+}
+
+/** A database that cannot be read still changes its directory when it starts and stops. */
+function lastChangeMs(content: LocalContent, settings: readonly string[]): number | undefined {
   const data = content.entries.filter(({ path }) => !settings.includes(path));
-  const hasData = data.length > 0 || !content.isComplete;
-  const dataChangedAtMs = Math.max(0, ...data.map(({ stats }) => stats.mtimeMs));
-  return { ...empty, isSeeded: isNew, isEmpty, settings, ...(hasData && { dataChangedAtMs }) };
+  const times = data.map(({ stats }) => stats.mtimeMs);
+  if (!content.isComplete) times.push(content.foldersChangedAtMs);
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /**
  * A few text files of the project's owner are settings. Among other files, only those are settings that Git tracks,
  * or that the deployed services have as settings. The data of a local `docker compose up` must not reach the cluster.
+ * @param tracked undefined outside a repository
  */
-async function chooseSettings(
-  volume: ChosenVolume,
-  {
-    entries,
-    isComplete,
-  }: { readonly entries: readonly LocalEntry[]; readonly isComplete: boolean },
-  { caller, folder }: ContentInput,
-): Promise<string[]> {
-  const { source } = volume;
+function chooseSettings(
+  volume: DirectoryVolume,
+  { entries, isComplete }: LocalContent,
+  tracked: readonly string[] | undefined,
+  folder: string,
+): string[] {
+  const { isNew, source } = volume;
   const { uid } = statSync(folder);
-  const candidates = entries.filter(
-    ({ path, stats }) => stats.isFile() && fitsConfig(stats.size) && !/[\n\\]/.test(path),
-  );
-  const isSetting = ({ path, stats }: LocalEntry): boolean =>
+  const deployed = deployedSettings(volume);
+  const canShip = ({ path, stats }: LocalEntry): boolean =>
+    stats.isFile() && fitsConfig(stats.size) && !/[\n\\]/.test(path);
+  const looksLikeSetting = ({ path, stats }: LocalEntry): boolean =>
     stats.uid === uid && !looksLikeData(path) && isText(join(source, path));
-  const areAll =
-    isComplete && candidates.length === entries.length && fits(entries) && entries.every(isSetting);
-  const known = areAll
-    ? []
-    : [...(await trackedFiles(caller, source)), ...deployedSettings(volume)];
-  const chosen = candidates
-    .filter(({ path }) => areAll || known.includes(path))
+  const isKnownAsData = !isNew && deployed.length === 0 && tracked !== undefined;
+  const hasOnlySettings =
+    isComplete &&
+    !isKnownAsData &&
+    fits(entries) &&
+    entries.every((entry) => canShip(entry) && looksLikeSetting(entry));
+  const known = [...(tracked ?? []), ...deployed];
+  const chosen = entries
+    .filter((entry) => hasOnlySettings || (canShip(entry) && known.includes(entry.path)))
     .filter(({ path }) => !isCovered(volume, path));
   return fits(chosen) ? chosen.map(({ path }) => path) : [];
 }
@@ -95,12 +132,15 @@ function fits(entries: readonly LocalEntry[]): boolean {
 }
 
 /** The paths are relative to the volume. The volume itself has the empty path. */
-export function deployedSettings({ mounts }: ChosenVolume): string[] {
-  return mounts.flatMap(({ deployed, target }) =>
-    (containerOptions(deployed?.TaskTemplate?.ContainerSpec).settings ?? [])
-      .filter((path) => containsPath(target, path))
-      .map((path) => posix.relative(target, path)),
-  );
+export function deployedSettings({ inner, mounts, source }: DirectoryVolume): string[] {
+  return mounts
+    .flatMap(({ deployed, target }) =>
+      (containerOptions(deployed?.TaskTemplate?.ContainerSpec).settings ?? [])
+        .map((entry) => parseSettingEntry(entry).target)
+        .filter((path) => containsPath(target, path))
+        .map((path) => posix.relative(target, path)),
+    )
+    .filter((path) => !inner.some((other) => containsPath(other, join(source, path))));
 }
 
 /** All users of a volume must bring the same settings, and none can bring a file that another of its mounts hides. */

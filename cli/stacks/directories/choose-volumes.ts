@@ -3,9 +3,10 @@
  * outer path mount too. Subpaths would need Docker 26, so they serve only where the outer volume has the files already.
  */
 import { statSync } from "node:fs";
-import { posix } from "node:path";
+import { dirname } from "node:path";
 
-import { containsPath } from "../../../shared/model/volumes/host-directories.js";
+import { DIRECTORY_LABEL } from "../../../shared/model/volumes/directory-volumes.js";
+import { containsPath, pathsOverlap } from "../../../shared/model/volumes/host-directories.js";
 import { BadValueError } from "../../errors.js";
 import type { Problems } from "../core/problems.js";
 import type { Project } from "../project.js";
@@ -23,6 +24,8 @@ import type { VolumeNames, VolumeShape } from "./volume-names.js";
 
 export interface ChosenVolume {
   readonly source: string;
+  /** The source as the volume's label has it. */
+  readonly path: string;
   readonly key: string;
   readonly name: string;
   readonly shape: VolumeShape;
@@ -43,23 +46,30 @@ export interface ChosenVolumes {
 export interface ChoiceInput {
   readonly project: Project;
   readonly names: VolumeNames;
-  /** The names of the cluster's volumes. */
-  readonly existing: ReadonlySet<string>;
   /** False if the managers have a release that cannot seed volumes. */
   readonly canSeed: boolean;
   readonly problems: Problems;
 }
 
+interface Candidate {
+  readonly source: string;
+  readonly mounts: readonly BindMount[];
+  /** The nearest volume around the source. */
+  readonly outer: ChosenVolume | undefined;
+}
+
+type Choice = ChosenVolume | "shipped" | "subpath";
+
 /** @param mounts without those of the hosts' directories */
 export function chooseVolumes(mounts: readonly BindMount[], input: ChoiceInput): ChosenVolumes {
   const volumes: ChosenVolume[] = [];
   const subpaths = new Map<string, ChosenVolume>();
-  const sources = [...mounts.map(({ source }) => source), ...formerSources(mounts, input)];
+  const sources = [...mounts.map(({ source }) => source), ...formerSources(mounts, input.names)];
   for (const source of [...new Set(sources)].sort()) {
     const own = mounts.filter((mount) => mount.source === source);
     const outer = volumes.findLast((volume) => containsPath(volume.source, source));
     try {
-      const choice = choose(source, own, outer, input);
+      const choice = choose({ source, mounts: own, outer }, input);
       if (choice === "subpath" && outer !== undefined) subpaths.set(source, outer);
       else if (typeof choice === "object") volumes.push(choice);
     } catch (error) {
@@ -71,89 +81,90 @@ export function chooseVolumes(mounts: readonly BindMount[], input: ChoiceInput):
   return { volumes, subpaths };
 }
 
-/** An inner path keeps its volume after its own mount has left the files. The outer volume lacks its files. */
-function formerSources(mounts: readonly BindMount[], { names }: ChoiceInput): string[] {
-  const sources: string[] = [];
-  for (const mount of mounts) {
-    for (const { Source, Target = "" } of deployedMounts(mount)) {
-      if (!Target.startsWith(`${mount.target}/`)) continue;
-      const source = posix.join(mount.source, posix.relative(mount.target, Target));
-      const key = names.keyOf(source);
-      if (Source === names.nameOf(key, "directory") || Source === names.nameOf(key, "file"))
-        sources.push(source);
-    }
+/** A path keeps its volume after its mount has left the files, if a mount inside it or around it remains. */
+function formerSources(mounts: readonly BindMount[], names: VolumeNames): string[] {
+  const writers = mounts.filter(({ isWritable }) => isWritable);
+  const sources = names.labelledSources.filter((source) =>
+    writers.some((mount) => pathsOverlap(mount.source, source)),
+  );
+  // The volumes of release 0.5.0 have no label.
+  const deployed = mounts.flatMap(deployedMounts).map(({ Source }) => Source);
+  for (const { source } of writers) {
+    for (let outer = dirname(source); isBelowProject(outer, names); outer = dirname(outer))
+      if (deployed.includes(names.nameOf(names.keyOf(outer), "directory"))) sources.push(outer);
   }
   return sources;
 }
 
+function isBelowProject(source: string, names: VolumeNames): boolean {
+  return names.isOfProject(source) && names.pathOf(source) !== "./" && source !== "/";
+}
+
 /** @throws BadValueError */
-function choose(
-  source: string,
-  mounts: readonly BindMount[],
-  outer: ChosenVolume | undefined,
-  input: ChoiceInput,
-): ChosenVolume | "shipped" | "subpath" {
-  const { existing, names } = input;
+function choose(candidate: Candidate, input: ChoiceInput): Choice {
+  const { mounts, outer, source } = candidate;
+  const { names } = input;
+  const isOnlyRead = mounts.length > 0 && mounts.every(({ isWritable }) => !isWritable);
+  if (isOnlyRead && outer === undefined) return "shipped";
   const kind = names.isOfProject(source) ? kindOf(source) : "missing";
-  const key = names.keyOf(source);
-  const volumeOf = (shape: VolumeShape, name = names.nameOf(key, shape)): ChosenVolume => {
+  const volumeOf = (shape: VolumeShape, key = names.keyOf(source)): ChosenVolume => {
+    const name = names.nameOf(key, shape);
     const isLocal = kind === (shape === "file" ? "file" : "folder");
-    return { source, key, name, shape, isNew: !existing.has(name), isLocal, mounts };
+    const path = names.pathOf(source);
+    return { source, path, key, name, shape, isNew: !names.exists(name), isLocal, mounts };
   };
-  const writers = mounts.filter(({ isWritable }) => isWritable);
-  if (writers.length === 0 && outer === undefined) return "shipped";
-  checkKey(source, mounts, names);
-  const shapes: VolumeShape[] = ["directory", "file"];
-  const present = shapes.map((shape) => volumeOf(shape)).find(({ isNew }) => !isNew);
-  const isFile =
-    kind === "file" ||
-    (kind === "missing" && mounts.some(({ target }) => looksLikeFile(source, target)));
-  if (kind === "file" && writers.length === 0 && outer === undefined) return "shipped";
+  checkKey(candidate, names);
+
+  // A volume that exists has the data, whatever this machine has.
+  const present = [volumeOf("directory"), volumeOf("file")].find(({ isNew }) => !isNew);
   if (present !== undefined && (kind === "missing" || present.isLocal)) return present;
-  if (kind === "file" && !(input.canSeed && writers.some(writesToFile))) return "shipped";
-  if (outer !== undefined && (!outer.isNew || (isFile && kind === "missing"))) return "subpath";
-  if (isFile && kind === "missing")
+  if (kind === "file" && !isWrittenFile(candidate, input)) return "shipped";
+  if (outer?.isNew === false) return "subpath";
+  if (kind === "file") return volumeOf("file");
+  if (kind === "folder") checkSeed(source, input);
+  if (kind === "missing" && mounts.some(({ target }) => looksLikeFile(source, target))) {
+    if (outer !== undefined) return "subpath";
     throw new BadValueError(
       `${shownPath(source)} does not exist, and its name is that of a file: create it in the project, for example with touch`,
     );
-  if (isFile) return volumeOf("file");
-  if (kind === "folder") checkSeed(source, input);
-  return volumeOf("directory", nameOnOtherMachine(mounts, input));
+  }
+  return volumeOf("directory", keyOnOtherMachine(mounts, names));
 }
 
-/** A second use of a key must not take a deployed path's volume away. @throws BadValueError */
-function checkKey(source: string, mounts: readonly BindMount[], names: VolumeNames): void {
-  const plain = names.plainKeyOf(source);
-  const name = names.nameOf(plain, "directory");
-  if (plain === names.keyOf(source)) return;
-  const mount = mounts.find((candidate) => deployedMount(candidate)?.Source === name);
-  if (mount !== undefined)
-    throw new BadValueError(
-      `${shownPath(source)} has its data in the volume ${plain}, and another mount now has that name too: rename the other one, or write ${plain}:${mount.target} if they are the same`,
-    );
+/** A named volume must not get a path's data by the accident of its name. @throws BadValueError */
+function checkKey({ mounts: [mount], source }: Candidate, names: VolumeNames): void {
+  const key = names.keyOf(source);
+  if (mount === undefined || !names.isNamed(key)) return;
+  throw new BadValueError(
+    `${shownPath(source)} has its data in the volume ${key}, and another mount now has that name too: rename the other one, or write ${key}:${mount.target} if they are the same`,
+  );
 }
 
-/** `:rw` takes precedence, and a deployed file stays as it is. */
-function writesToFile(mount: BindMount): boolean {
-  const { service, source, target, volume } = mount;
-  if (volume.read_only === false) return true;
-  if (isDeployedAsShipped(mount)) return false;
+function isWrittenFile({ mounts, source }: Candidate, input: ChoiceInput): boolean {
+  const { canSeed, names, project } = input;
+  const writers = mounts.filter(({ isWritable }) => isWritable);
+  if (!canSeed || writers.length === 0) return false;
+  if (project.model.volumes?.has(names.keyOf(source)) === true) return true;
+  return writers.some((mount) => !isDeployedAsShipped(mount) && looksWritten(mount));
+}
+
+function looksWritten({ service, source, target, volume }: BindMount): boolean {
   const { size } = statSync(source);
-  if (looksLikeData(source) || !fitsConfig(size)) return true;
+  if (volume.read_only === false || looksLikeData(source) || !fitsConfig(size)) return true;
   // A volume would tie all replicas to one host, or give each its own file.
   const { mode = "", replicas = service.scale ?? 1 } = service.deploy ?? {};
   if (replicas > 1 || mode.startsWith("global")) return false;
-  return size === 0 || (isText(source) ? !looksReadOnly(target) : !target.startsWith("/etc/"));
+  if (size === 0) return true;
+  return isText(source) ? !looksReadOnly(target) : !target.startsWith("/etc/");
 }
 
 /** @throws BadValueError */
-function checkSeed(source: string, input: ChoiceInput): void {
-  const shown = shownPath(source);
-  if (!input.canSeed)
+function checkSeed(source: string, { canSeed, project }: ChoiceInput): void {
+  if (!canSeed)
     throw new BadValueError(
-      `${shown} is a writable directory, which needs a newer release of Skep on the managers: upgrade them, or add :ro`,
+      `${shownPath(source)} is a writable directory, which needs a newer release of Skep on the managers: upgrade them, or add :ro`,
     );
-  if (containsPath(source, input.project.folder)) throw new BadValueError(sourcesRefusal(source));
+  if (containsPath(source, project.folder)) throw new BadValueError(sourcesRefusal(source));
 }
 
 export function sourcesRefusal(source: string): string {
@@ -161,15 +172,12 @@ export function sourcesRefusal(source: string): string {
 }
 
 /** `~` and `$PWD` differ from machine to machine, and the data must not. */
-function nameOnOtherMachine(mounts: readonly BindMount[], input: ChoiceInput): string | undefined {
-  const { existing, names, project } = input;
-  const named = [...(project.model.volumes?.keys() ?? [])]
-    .filter((key) => names.isNamed(key))
-    .map((key) => names.nameOf(key, "directory"));
-  return mounts
+function keyOnOtherMachine(mounts: readonly BindMount[], names: VolumeNames): string | undefined {
+  const deployed = mounts
     .filter(({ volume }) => volume.isRelative !== true)
     .map(deployedMount)
-    .filter((mount) => mount?.Type === "volume" && !mount.VolumeOptions?.Subpath)
-    .map((mount) => mount?.Source ?? "")
-    .find((name) => existing.has(name) && !named.includes(name));
+    .find(
+      (mount) => mount?.VolumeOptions?.Labels?.[DIRECTORY_LABEL] && !mount.VolumeOptions.Subpath,
+    );
+  return deployed && names.keyOfName(deployed.Source ?? "");
 }

@@ -13,6 +13,8 @@ import { shownPath } from "../project-files.js";
 import type { DirectoryVolume } from "./choose-content.js";
 import { sourcesRefusal } from "./choose-volumes.js";
 
+const SETTING_CHOICE = "commit it to Git, or mount it by itself with :ro";
+
 /** A line for each new volume, and its details below it. */
 export function newVolumeLines(directories: readonly DirectoryVolume[], folder: string): string[] {
   return directories
@@ -33,8 +35,10 @@ function asWritten({ mounts, source }: DirectoryVolume, folder: string): string 
 function detailsOf(volume: DirectoryVolume, path: string): string[] {
   const { dataChangedAtMs, isSeeded, name, settings, shape, source } = volume;
   const freeing = "if no task writes there, add :ro, so that the service can run on any host";
-  if (!isSeeded) {
-    if (volume.isLocal || !existsSync(source)) return [];
+  if (!isSeeded && dataChangedAtMs !== undefined)
+    return [`it gets no data from ${path}, because it has a driver's options or is external`];
+  if (!volume.isLocal) {
+    if (!existsSync(source)) return [];
     const pack = `tar -c -C ${shellWord(source)} --transform 's,^\\.,volume,S' .`;
     return [
       `it starts empty, because ${path} of this machine is outside the project`,
@@ -50,11 +54,10 @@ function detailsOf(volume: DirectoryVolume, path: string): string[] {
   }
   if (shape === "file")
     return ["it gets the file once, as data: later edits do not arrive, unless you add :ro"];
-  const choice = "commit it to Git, or mount it by itself with :ro";
   return [
     "it gets the files once, as data, with their owners and modes",
     settings.length === 0
-      ? `later edits do not arrive: for a setting, ${choice}`
+      ? `later edits do not arrive: for a setting, ${SETTING_CHOICE}`
       : "later edits arrive only in the files that Git tracks",
   ];
 }
@@ -91,16 +94,17 @@ export function refuseFrozenSources(volume: DirectoryVolume, problems: Problems)
   }
 }
 
-/** A project that Compose has run since the first deployment has newer data than its volume. */
+/** Compose may have run the project since its first deployment, or that deployment came from another machine. */
 export function warnOfUnsentData(
-  { dataChangedAtMs = -Infinity, isNew, mounts, name, source }: DirectoryVolume,
-  createdAtMs: number,
+  { dataChangedAtMs, isNew, mounts, name, source }: DirectoryVolume,
+  seededAtMs: number | undefined,
   problems: Problems,
 ): void {
   const mount = mounts.find(({ isActive }) => isActive);
-  if (isNew || mount === undefined || dataChangedAtMs <= createdAtMs) return;
+  if (isNew || mount === undefined || dataChangedAtMs === undefined) return;
+  if (seededAtMs !== undefined && dataChangedAtMs <= seededAtMs) return;
   problems.warn(
     mount.at,
-    `services.${mount.key}.volumes: ${shownPath(source)} has changed, but its data is not sent, because the volume ${name} exists. To start again from these files, remove the stack, and run \`skep volume rm ${name}\`.`,
+    `services.${mount.key}.volumes: the volume ${name} exists, so it does not get the data that ${shownPath(source)} has now. For a setting, ${SETTING_CHOICE}. To replace the volume's data, remove the stack, and run \`skep volume rm ${name}\`.`,
   );
 }

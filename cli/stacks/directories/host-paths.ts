@@ -13,30 +13,50 @@ export interface HostPaths {
   readonly firstHosts: ReadonlyMap<string, string>;
 }
 
-/**
- * A path that has a volume is not looked for, unless the services still run on the directory. That volume is then
- * left from a conversion that was killed or rolled back.
- * @param existing the names of the cluster's volumes
- */
-export function pathsToFind(
-  mounts: readonly BindMount[],
-  names: VolumeNames,
-  existing: ReadonlySet<string>,
-): string[] {
+/** A deployed volume is not looked for on the hosts. */
+export function pathsToFind(mounts: readonly BindMount[], names: VolumeNames): string[] {
   const absolute = mounts.filter(({ volume }) => volume.isRelative !== true);
-  const isVolume = ({ source }: BindMount): boolean => {
-    const key = names.keyOf(source);
-    const own = [names.nameOf(key, "directory"), names.nameOf(key, "file")];
-    const overlapping = absolute.filter((mount) => pathsOverlap(mount.source, source));
-    if (overlapping.some((mount) => own.includes(deployedMount(mount)?.Source ?? ""))) return true;
-    return own.some((name) => existing.has(name)) && !overlapping.some(isDeployedAsBind);
-  };
-  const volumes = absolute.filter(isVolume).map(({ source }) => source);
+  const deployed = absolute.filter((mount) => isDeployedAsVolume(mount, names));
   const sources = absolute
-    .filter(({ source }) => !volumes.some((outer) => containsPath(outer, source)))
+    .filter(
+      ({ source }) =>
+        !deployed.some((other) => pathsOverlap(other.source, source) && isInVolume(source, names)),
+    )
     .filter((mount) => !isSettled(mount, absolute))
     .map(({ source }) => source);
   return [...new Set(sources)];
+}
+
+function isDeployedAsVolume(mount: BindMount, names: VolumeNames): boolean {
+  return deployedMount(mount)?.Type === "volume" && isInVolume(mount.source, names);
+}
+
+function isInVolume(source: string, names: VolumeNames): boolean {
+  return names.labelledSources.some((outer) => containsPath(outer, source));
+}
+
+/**
+ * A volume takes precedence over the directory from which it was converted. That does not hold while services run
+ * on the directory, as they do after a conversion that was killed or rolled back.
+ */
+export function withoutConverted(
+  found: readonly HostPath[],
+  mounts: readonly BindMount[],
+  names: VolumeNames,
+  problems: Problems,
+): HostPath[] {
+  const isConverted = ({ Path }: HostPath): boolean =>
+    isInVolume(Path, names) &&
+    !mounts.some((mount) => pathsOverlap(mount.source, Path) && isDeployedAsBind(mount));
+  for (const { Hosts, IsKnown, Path } of found.filter(isConverted)) {
+    const mount = mounts.find(({ isActive, source }) => isActive && source === Path);
+    if (mount === undefined || !(IsKnown || Hosts.length > 0)) continue;
+    problems.warn(
+      mount.at,
+      `services.${mount.key}.volumes: ${Path} is both a directory of a host and a volume, and the service gets the volume. To use the directory, add \`x-directories: { stay: true }\`.`,
+    );
+  }
+  return found.filter((answer) => !isConverted(answer));
 }
 
 /** A deployed mount to which no service writes needs no second look. */

@@ -1,5 +1,13 @@
 /** Looks into the directories and files of this machine that tasks write to. */
-import { closeSync, lstatSync, openSync, readdirSync, readSync, type Stats } from "node:fs";
+import {
+  closeSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  type Stats,
+  statSync,
+} from "node:fs";
 import { join } from "node:path";
 
 import { askProgram, type Caller } from "../../images/programs.js";
@@ -22,6 +30,8 @@ export interface LocalContent {
   /** False if the directory is too large, or a part cannot be read. */
   readonly isComplete: boolean;
   readonly hasPlaceholders: boolean;
+  /** When an entry was last added or removed in the directories that were seen. */
+  readonly foldersChangedAtMs: number;
 }
 
 /** @param isLeftOut gets absolute paths */
@@ -30,11 +40,13 @@ export function readContent(directory: string, isLeftOut: (path: string) => bool
   const folders = [""];
   let isComplete = true;
   let hasPlaceholders = false;
+  let foldersChangedAtMs = 0;
   for (const folder of folders) {
     try {
+      foldersChangedAtMs = Math.max(foldersChangedAtMs, statSync(join(directory, folder)).mtimeMs);
       for (const name of readdirSync(join(directory, folder)).sort()) {
         if (entries.length + folders.length > ENTRIES_MAX)
-          return { entries, isComplete: false, hasPlaceholders };
+          return { entries, isComplete: false, hasPlaceholders, foldersChangedAtMs };
         const path = join(folder, name);
         if (isLeftOut(join(directory, path))) continue;
         const stats = lstatSync(join(directory, path));
@@ -47,7 +59,7 @@ export function readContent(directory: string, isLeftOut: (path: string) => bool
       isComplete = false;
     }
   }
-  return { entries, isComplete, hasPlaceholders };
+  return { entries, isComplete, hasPlaceholders, foldersChangedAtMs };
 }
 
 /** A file that cannot be read is no text. */
@@ -65,8 +77,11 @@ export function isText(path: string): boolean {
   }
 }
 
-/** The paths are relative to the directory. There are none without Git, or outside a repository. */
-export async function trackedFiles(caller: Caller, directory: string): Promise<string[]> {
+/** The paths are relative to the directory. @returns undefined without Git, or outside a repository */
+export async function trackedFiles(
+  caller: Caller,
+  directory: string,
+): Promise<string[] | undefined> {
   const output = await askProgram(caller, ["git", "-C", directory, "ls-files", "-z"]);
-  return (output ?? "").split("\0").filter((path) => path !== "");
+  return output?.split("\0").filter((path) => path !== "");
 }

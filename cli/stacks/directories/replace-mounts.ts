@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 
 import { DIRECTORIES } from "../../../shared/model/settings/table/volumes.js";
+import { DIRECTORY_LABEL } from "../../../shared/model/volumes/directory-volumes.js";
 import { VOLUME_FILE } from "../../../shared/model/volumes/file-volumes.js";
 import { containsPath } from "../../../shared/model/volumes/host-directories.js";
 import type { ComposeFile } from "../schema/compose-file.js";
@@ -47,11 +48,8 @@ function replace(mount: BindMount, replacements: Replacements): ServiceVolume[] 
   const own = volumes.find((volume) => volume.source === source);
   if (own !== undefined) return [volumeMount(own, mount, target), ...inner];
   const outer = subpaths.get(source);
-  if (outer === undefined)
-    return [
-      { ...mount.volume, isRelative: true, isElsewhere: !names.isOfProject(source) },
-      ...inner,
-    ];
+  const found = names.isOfProject(source) ? "in-project" : "nowhere";
+  if (outer === undefined) return [{ ...mount.volume, found }, ...inner];
   const volume = { nocopy: true, subpath: posix.relative(outer.source, source) };
   return [{ type: "volume", source: outer.key, target, volume, ...accessOf(mount) }, ...inner];
 }
@@ -64,19 +62,24 @@ function isHidden({ service, target }: BindMount, path: string): boolean {
 }
 
 function volumeMount(volume: DirectoryVolume, mount: BindMount, target: string): ServiceVolume {
-  const { key, name, settings, shape, source } = volume;
+  const { key, name, path, settings, shape, source, untracked } = volume;
   const deployed = deployedMounts(mount).find(({ Source }) => Source === name);
   // The engine would give an empty volume the owner of the image's directory, and not that of the project's.
   const keepsOwner = deployed === undefined ? volume.isEmpty : deployed.VolumeOptions?.NoCopy;
+  // A label would restart a service of release 0.5.0.
+  const label = deployed === undefined ? path : deployed.VolumeOptions?.Labels?.[DIRECTORY_LABEL];
   const hasSettings = settings.length > 0 || deployedSettings(volume).length > 0;
   return {
     type: "volume",
     source: key,
     target,
     ...accessOf(mount),
-    ...(keepsOwner === true && { volume: { nocopy: true } }),
-    ...(shape === "file" && { volume: { nocopy: true, subpath: VOLUME_FILE } }),
-    ...(hasSettings && { settings: { source, paths: settings } }),
+    volume: {
+      ...(label !== undefined && { labels: new Map([[DIRECTORY_LABEL, label]]) }),
+      ...(keepsOwner === true && { nocopy: true }),
+      ...(shape === "file" && { nocopy: true, subpath: VOLUME_FILE }),
+    },
+    ...(hasSettings && { settings: { source, paths: settings, untracked } }),
   };
 }
 

@@ -8,7 +8,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { VOLUME_FILE } from "../../../shared/model/volumes/file-volumes.js";
 import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
-import { encodeHeader } from "../../../shared/tar/tar-header.js";
+import { BLOCK_BYTES, encodeHeader, type TarEntry } from "../../../shared/tar/tar-header.js";
 import { VOLUME_ARCHIVE_TYPE, VOLUME_FOLDER } from "../../../shared/tar/volume-archive.js";
 import { packFiles } from "../../archive/pack-files.js";
 import { type CommandContext, printLine } from "../../context.js";
@@ -41,7 +41,7 @@ export async function seedVolumes(
     await context.client.request("POST /skep/v1/stacks/:id/volumes/:volume", {
       id: stack,
       volume: volume.name,
-      query: { node },
+      query: { node, directory: volume.path },
       upload: {
         type: VOLUME_ARCHIVE_TYPE,
         content: Readable.from(archiveOf(volume), { objectMode: false }),
@@ -94,12 +94,20 @@ async function checkStopped(context: CommandContext, volume: DirectoryVolume): P
   );
 }
 
-async function* archiveOf({ inner, shape, source }: DirectoryVolume): AsyncIterable<Buffer> {
+async function* archiveOf({
+  inner,
+  isLocal,
+  shape,
+  source,
+}: DirectoryVolume): AsyncIterable<Buffer> {
   try {
+    if (!isLocal) {
+      yield folderHeader({ uid: 0, gid: 0 });
+      yield Buffer.alloc(2 * BLOCK_BYTES);
+      return;
+    }
     if (shape === "file") {
-      const { gid, mtimeMs, uid } = await stat(source);
-      const folder = { gid, uid, mode: 0o755, mtime: mtimeMs / 1000, size: 0, target: "" };
-      yield encodeHeader({ ...folder, kind: "directory", path: `${VOLUME_FOLDER}/` });
+      yield folderHeader(await stat(source));
       yield* packFiles(source, `${VOLUME_FOLDER}/${VOLUME_FILE}`, "follow");
       return;
     }
@@ -114,4 +122,9 @@ async function* archiveOf({ inner, shape, source }: DirectoryVolume): AsyncItera
       { cause },
     );
   }
+}
+
+function folderHeader({ gid, uid }: Pick<TarEntry, "gid" | "uid">): Buffer {
+  const folder = { gid, uid, mode: 0o755, mtime: 0, size: 0, target: "" };
+  return encodeHeader({ ...folder, kind: "directory", path: `${VOLUME_FOLDER}/` });
 }

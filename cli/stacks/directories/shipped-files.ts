@@ -47,7 +47,7 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
     for (const volume of service.volumes ?? []) {
       const at = positionOfMount(project, name, volume);
       try {
-        const { files, source, volumes: mounts, warning } = shipmentOf(volume, service);
+        const { files, source, volumes: mounts, warning } = shipmentOf(volume, service, project);
         volumes.push(...mounts);
         if (warning !== undefined) problems.warn(at, `services.${name}.volumes: ${warning}`);
         for (const file of files) {
@@ -75,8 +75,8 @@ function positionOfMount(project: Project, name: string, { target }: ServiceVolu
 }
 
 /** @throws BadValueError */
-function shipmentOf(volume: ServiceVolume, service: ComposeService): Shipment {
-  const { isElsewhere, isRelative, read_only: isReadOnly, settings } = volume;
+function shipmentOf(volume: ServiceVolume, service: ComposeService, { folder }: Project): Shipment {
+  const { found, isRelative, read_only: isReadOnly, settings } = volume;
   const { source = "", target = "" } = volume;
   if (settings !== undefined) {
     const files = settings.paths.flatMap((path) =>
@@ -87,9 +87,10 @@ function shipmentOf(volume: ServiceVolume, service: ComposeService): Shipment {
     );
     return { volumes: [volume], files, source: settings.source };
   }
-  if (isRelative !== true) return { volumes: [volume], files: [], source };
-  if (isElsewhere === true || kindOf(source) === "missing") {
-    const absence = isElsewhere ? `no host has ${source}` : `${shownPath(source)} does not exist`;
+  if (isRelative !== true && found === undefined) return { volumes: [volume], files: [], source };
+  if (found === "nowhere" || kindOf(source) === "missing") {
+    const absence =
+      found === "nowhere" ? `no host has ${source}` : `${shownPath(source)} does not exist`;
     if (looksLikeFile(source, target)) throw new BadValueError(absence);
     const warning = `${absence}, so the task gets an empty directory`;
     return { volumes: [emptyFolder(target)], files: [], source, warning };
@@ -100,7 +101,8 @@ function shipmentOf(volume: ServiceVolume, service: ComposeService): Shipment {
   );
   const volumes = folders.map((path) => emptyFolder(posix.join(target, path)));
   if (isReadOnly === true) return { volumes, files, source };
-  const warning = `${shownPath(source)} is shipped read-only; add :ro to confirm that, or :rw if a task writes to it`;
+  const key = slug(relative(folder, source));
+  const warning = `${shownPath(source)} is shipped read-only; add :ro to confirm that, or add ${key} to the top-level volumes if a task writes to it`;
   return { volumes, files, source, warning };
 }
 

@@ -1,5 +1,6 @@
 /** Gives each bind mount of a project its place in the cluster: a volume, shipped files, or a directory of a host. */
 import type { VolumeStatus } from "../../../shared/docker-api/volume.js";
+import { SEEDED_LABEL } from "../../../shared/model/volumes/directory-volumes.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { unless } from "../../optional-answer.js";
 import { Problems } from "../core/problems.js";
@@ -9,7 +10,7 @@ import { bindMountsOf } from "./bind-mounts.js";
 import { chooseContent, type DirectoryVolume } from "./choose-content.js";
 import { chooseVolumes } from "./choose-volumes.js";
 import { refuseFrozenSources, warnOfUnsentData } from "./describe-volumes.js";
-import { chooseHostPaths, pathsToFind } from "./host-paths.js";
+import { chooseHostPaths, pathsToFind, withoutConverted } from "./host-paths.js";
 import { withReplacedMounts } from "./replace-mounts.js";
 import { withShippedFiles } from "./shipped-files.js";
 import { VolumeNames } from "./volume-names.js";
@@ -50,29 +51,32 @@ async function withVolumes(
   ]);
   const deployed = services.map(({ Spec }) => Spec);
   const mounts = bindMountsOf(project, deployed);
-  const names = new VolumeNames(project, mounts);
-  const existing = new Set(statuses.map(({ Name }) => Name));
-  const Paths = pathsToFind(mounts, names, existing);
+  const names = new VolumeNames(project, mounts, { deployed, volumes: statuses });
+  const Paths = pathsToFind(mounts, names);
   const found = await unless(
     "unknown-route",
     client.request("POST /skep/v1/host-paths", { body: { Paths } }),
   );
   // Under a manager of an earlier release, each absolute path is a directory of a host.
-  const unknown = { IsKnown: true, Hosts: [], Unanswered: [], IsOnAllHosts: false };
-  const answers = found ?? Paths.map((Path) => ({ ...unknown, Path }));
-  const hostPaths = chooseHostPaths(mounts, answers, problems);
+  const canSeed = found !== undefined;
+  const hostPaths = canSeed
+    ? chooseHostPaths(mounts, withoutConverted(found, mounts, names, problems), problems)
+    : {
+        sources: new Set(mounts.map(({ source }) => source)),
+        firstHosts: new Map<string, string>(),
+      };
   const { subpaths, volumes: all } = chooseVolumes(
     mounts.filter(
       ({ source, volume }) => volume.isRelative === true || !hostPaths.sources.has(source),
     ),
-    { project, names, existing, canSeed: found !== undefined, problems },
+    { project, names, canSeed, problems },
   );
   problems.throwErrors();
-  const input = { caller: context, all, folder: project.folder };
+  const input = { caller: context, all, project };
   const volumes = await Promise.all(all.map((volume) => chooseContent(volume, input)));
   for (const volume of volumes) {
     refuseFrozenSources(volume, problems);
-    warnOfUnsentData(volume, createdAtMs(statuses, volume.name), problems);
+    warnOfUnsentData(volume, seededAtMs(statuses, volume.name), problems);
   }
   const model = withReplacedMounts(project.model, { mounts, volumes, subpaths, hostPaths, names });
   const mounted = [...(model.services?.values() ?? [])].flatMap((service) => service.volumes ?? []);
@@ -80,9 +84,12 @@ async function withVolumes(
   return { project: { ...project, model }, directories };
 }
 
-/** The time of the volume's oldest copy. */
-function createdAtMs(statuses: readonly VolumeStatus[], name: string): number {
-  const copies = statuses.filter(({ Name }) => Name === name).flatMap(({ Copies }) => Copies);
-  const times = copies.map(({ Origin }) => Origin?.At).filter((time) => time !== undefined);
-  return Math.min(...times.map((time) => Date.parse(time)));
+/** The time of the volume's oldest copy. It is undefined if the volume has begun without the project's files. */
+function seededAtMs(statuses: readonly VolumeStatus[], name: string): number | undefined {
+  const seeded = statuses.filter(({ Labels, Name }) => Name === name && SEEDED_LABEL in Labels);
+  const times = seeded
+    .flatMap(({ Copies }) => Copies)
+    .map(({ Origin }) => Origin?.At)
+    .filter((time) => time !== undefined);
+  return seeded.length === 0 ? undefined : Math.min(...times.map((time) => Date.parse(time)));
 }

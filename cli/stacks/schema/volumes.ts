@@ -48,10 +48,14 @@ const RELATIVE = "x-relative";
 export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
   /** Set by `skep deploy` if the source is a path in the project, and not a path on the hosts. */
   readonly isRelative?: boolean;
-  /** The source is an absolute path that no host has, and that is outside the project. */
-  readonly isElsewhere?: boolean;
+  /** Set for an absolute source that no host has: whether it is a path of the project, or does not exist. */
+  readonly found?: "in-project" | "nowhere";
   /** The project's files that each deployment brings into this volume. The paths are relative to `source`. */
-  readonly settings?: { readonly source: string; readonly paths: readonly string[] };
+  readonly settings?: {
+    readonly source: string;
+    readonly paths: readonly string[];
+    readonly untracked: readonly string[];
+  };
 };
 
 const volume: Shape<ServiceVolume> = {

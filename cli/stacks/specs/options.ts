@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { GPU, isCdiName } from "../../../shared/model/cdi-devices.js";
 import type { ContainerOptions } from "../../../shared/model/container-options.js";
+import { formatSettingEntry } from "../../../shared/model/volumes/directory-volumes.js";
 import { plainOptions, withOptions, withSeccompProfile } from "../../flags/container-options.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeService } from "../schema/service.js";
@@ -37,7 +38,13 @@ export function withComposeOptions(
 
 function settingTargets({ settings, target = "" }: ServiceVolume): string[] {
   if (settings === undefined) return [];
-  return [...new Set([target, ...settings.paths.map((path) => posix.join(target, path))])];
+  const files = settings.paths.map((path) =>
+    formatSettingEntry({
+      target: posix.join(target, path),
+      isKept: settings.untracked.includes(path),
+    }),
+  );
+  return [...new Set([target, ...files])];
 }
 
 /** An empty list would remove an option that the file gives as a label. */

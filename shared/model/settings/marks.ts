@@ -59,5 +59,5 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
     "skep.router",
     "skep.volume-operation",
   ],
-  volume: AGENT_MARKS.volume,
+  volume: [...AGENT_MARKS.volume, "skep.directory", "skep.directory.seeded"],
 };

@@ -3,8 +3,8 @@
  * the start, because the task that this one replaces still runs while its container is created.
  */
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { lstat, readFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 
 import { Limiter } from "../../../shared/async/limiter.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
@@ -14,19 +14,34 @@ import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
 import { SUBPATH_API_MINOR } from "../../../shared/model/engine-features.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { isFileMount } from "../../../shared/model/volumes/file-volumes.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
+import { isFileMount, VOLUME_FILE } from "../../../shared/model/volumes/file-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { programPath } from "../../../shared/program-path.js";
 import type { ContainerConfig } from "../../engine/docker/container-config.js";
 import type { ProvidedTask, VolumeProvider } from "../../engine/docker/volume-provider.js";
 import { directoryMount } from "../host-paths.js";
 import { runScript } from "../host-script.js";
 import { type VolumeEngine, volumeMount } from "../volume-engine.js";
-import { KEPT, MERGE_PATHS, mergeScript, type Setting } from "./core/merge-script.js";
-import { boundFile, planMounts, type PreparedVolume } from "./core/plan-mounts.js";
+import { KEPT, MERGE_PATHS, mergeArguments, type Setting } from "./core/merge-arguments.js";
+import {
+  boundFile,
+  planMounts,
+  type PreparedVolume,
+  type ShippedSetting,
+} from "./core/plan-mounts.js";
 
 interface HostConfig {
   readonly Mounts?: readonly Mount[];
   readonly Binds?: readonly string[];
+}
+
+const SCRIPT = "worker/volumes/mounts/merge-settings.sh";
+
+interface PreparedTask {
+  readonly volumes: readonly PreparedVolume[];
+  /** A one-off task may come from files that are not deployed, so it must not change what the services see. */
+  readonly isOneOff: boolean;
 }
 
 interface ProjectMountsOptions {
@@ -39,7 +54,7 @@ interface ProjectMountsOptions {
 export class ProjectMounts implements VolumeProvider {
   readonly #options: ProjectMountsOptions;
   /** After a restart of `skepd`, the agent prepares a task again before it starts it. */
-  readonly #prepared = new Map<TaskId, readonly PreparedVolume[]>();
+  readonly #prepared = new Map<TaskId, PreparedTask>();
   /** The tasks that share a volume start together. */
   readonly #merges = new Limiter(1);
 
@@ -62,7 +77,7 @@ export class ProjectMounts implements VolumeProvider {
       files.map(({ File }) => File?.Name ?? ""),
     );
     if (volumes.length === 0) return config;
-    this.#prepared.set(task.taskId, volumes);
+    this.#prepared.set(task.taskId, { volumes, isOneOff: isOneOff(container) });
     const planned = { ...host, Mounts: mounts };
     const image = String(config["Image"]);
     return { ...config, HostConfig: await this.#withBoundFiles(planned, image, signal) };
@@ -70,8 +85,10 @@ export class ProjectMounts implements VolumeProvider {
 
   async beforeStart(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     await this.#options.pool.beforeStart(taskId, containerId, signal);
-    for (const volume of this.#prepared.get(taskId) ?? [])
-      await this.#merges.run(() => this.#merge(volume, signal), signal);
+    const task = this.#prepared.get(taskId);
+    if (task === undefined) return;
+    for (const volume of task.volumes)
+      await this.#merges.run(() => this.#merge(volume, task, signal), signal);
   }
 
   forget(taskId: TaskId): void {
@@ -93,6 +110,10 @@ export class ProjectMounts implements VolumeProvider {
       const { Mountpoint } =
         (await engine.inspect(Name, signal)) ??
         (await engine.createVolume({ Name, Labels, Options: {} }));
+      // The engine follows the bind also for a copy from a container that has not started.
+      const stats = await lstat(join(Mountpoint, VOLUME_FILE)).catch(() => undefined);
+      if (stats?.isSymbolicLink() === true)
+        throw new TaskRefusedError(`the file of volume ${Name} is a symbolic link`);
       const { bind, mount } = boundFile(file, Mountpoint, index);
       mounts.push(mount);
       binds.push(bind);
@@ -101,7 +122,11 @@ export class ProjectMounts implements VolumeProvider {
   }
 
   /** @throws TaskRefusedError */
-  async #merge({ name, settings, shape }: PreparedVolume, signal: AbortSignal): Promise<void> {
+  async #merge(
+    { name, settings, shape }: PreparedVolume,
+    task: PreparedTask,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { engine, logger } = this.#options;
     const [first] = settings;
     const Mounts = [volumeMount(name, MERGE_PATHS.volume, "write")];
@@ -114,7 +139,11 @@ export class ProjectMounts implements VolumeProvider {
     };
     const refusal = (reason: string): TaskRefusedError =>
       new TaskRefusedError(`cannot prepare volume ${name}: ${reason}`);
-    const script = mergeScript(shape, await Promise.all(settings.map(withDigest)));
+    const wanted = task.isOneOff ? "unchanged" : await Promise.all(settings.map(withDigest));
+    const script = {
+      text: await readFile(programPath(SCRIPT), "utf8"),
+      args: mergeArguments(shape, wanted),
+    };
     const { errors, status } = await runScript(
       engine,
       { ...script, access: { Mounts }, onLine },
@@ -126,13 +155,10 @@ export class ProjectMounts implements VolumeProvider {
   }
 }
 
-async function withDigest({
-  hostPath,
-  path,
-}: PreparedVolume["settings"][number]): Promise<Setting> {
+async function withDigest({ hostPath, isKept, path }: ShippedSetting): Promise<Setting> {
   const data = await readFile(hostPath).catch((cause: unknown) => {
     throw new TaskRefusedError(`cannot read the setting ${path}: ${(cause as Error).message}`);
   });
   const sha256 = createHash("sha256").update(data).digest("hex");
-  return { path, source: basename(hostPath), sha256 };
+  return { path, source: basename(hostPath), sha256, isKept };
 }

@@ -11,6 +11,10 @@ import { MalformedRequestError } from "../../../../shared/errors/malformed-reque
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import {
+  DIRECTORY_LABEL,
+  SEEDED_LABEL,
+} from "../../../../shared/model/volumes/directory-volumes.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { NewVolume } from "../../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../../shared/tar/volume-archive.js";
@@ -26,7 +30,7 @@ import { untilReported } from "./until-reported.js";
 const ANSWER_LIMIT_MS = 15 * SECOND_MS;
 const CONCURRENT_QUESTIONS = 32;
 
-interface Asking {
+interface PathSearch {
   readonly volumes: VolumesOfNodes;
   readonly limiter: Limiter;
   readonly clock: Clock;
@@ -49,12 +53,12 @@ export const hostPathRoutes: readonly Route[] = [
         volumes: memory.get(VOLUME_ACCESS),
       }));
       const limiter = new Limiter(CONCURRENT_QUESTIONS);
-      const asking = { volumes, limiter, clock: context.clock, signal: disconnection(reply) };
+      const search = { volumes, limiter, clock: context.clock, signal: disconnection(reply) };
       return await Promise.all(
         Paths.map(async (Path) =>
           known.includes(Path)
             ? { Path, IsKnown: true, Hosts: [], Unanswered: [], IsOnAllHosts: false }
-            : await findPath(asking, nodes, Path),
+            : await findPath(search, nodes, Path),
         ),
       );
     },
@@ -62,7 +66,7 @@ export const hostPathRoutes: readonly Route[] = [
 
   // A task of an operator could write the same content.
   route("POST /skep/v1/stacks/:id/volumes/:volume", {
-    summary: "Create a new volume of a stack from a tar archive: `?node=N`",
+    summary: "Create a new volume of a stack from a tar archive: `?node=N&directory=./data`",
     isInternal: true,
     role: "operator",
     audit: "request",
@@ -82,7 +86,8 @@ export const hostPathRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/stacks/:id/volumes/:volume/import", {
-    summary: "Create a new volume of a stack from a directory of its host: `?node=N&path=/srv/app`",
+    summary:
+      "Create a new volume of a stack from a directory of its host: `?node=N&path=/srv/app&directory=/srv/app`",
     isInternal: true,
     role: "admin",
     audit: "request",
@@ -104,8 +109,12 @@ export const hostPathRoutes: readonly Route[] = [
   }),
 ];
 
-async function findPath(asking: Asking, nodes: readonly Node[], Path: string): Promise<HostPath> {
-  const answers = await Promise.all(nodes.map((node) => hasPath(asking, node, Path)));
+async function findPath(
+  search: PathSearch,
+  nodes: readonly Node[],
+  Path: string,
+): Promise<HostPath> {
+  const answers = await Promise.all(nodes.map((node) => hasPath(search, node, Path)));
   const hostsWith = (answer: boolean | undefined): string[] =>
     nodes.filter((_, index) => answers[index] === answer).map((node) => nodeHostname(node));
   return {
@@ -118,14 +127,14 @@ async function findPath(asking: Asking, nodes: readonly Node[], Path: string): P
 }
 
 /** @returns undefined if the node is down, does not answer, or has a release that does not know the question */
-async function hasPath(asking: Asking, node: Node, path: string): Promise<boolean | undefined> {
+async function hasPath(search: PathSearch, node: Node, path: string): Promise<boolean | undefined> {
   if (node.status.state !== "ready") return undefined;
   const ask = (): Promise<void> =>
-    within(asking, ANSWER_LIMIT_MS, "the answer", ({ signal }) =>
-      asking.volumes.carryOut(node.id, { kind: "find-path", path }, { signal }),
+    within(search, ANSWER_LIMIT_MS, "the answer", ({ signal }) =>
+      search.volumes.carryOut(node.id, { kind: "find-path", path }, { signal }),
     );
   try {
-    await asking.limiter.run(ask, asking.signal);
+    await search.limiter.run(ask, search.signal);
     return true;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -140,6 +149,8 @@ async function createVolume(
   fill: (volumes: VolumesOfNodes, nodeId: NodeId, volume: NewVolume) => Promise<void>,
 ): Promise<VolumeCreateResponse> {
   const stack = pathId(request);
+  const directory = queryText(request, "directory") ?? "";
+  const labels = { [STACK_LABEL]: stack, [DIRECTORY_LABEL]: directory, [SEEDED_LABEL]: "true" };
   const { node, volumes } = await readCommitted(context, (view, { memory }) => {
     checkNewVolume(view, stack, name);
     const chosen = findNode(view, queryText(request, "node") ?? "");
@@ -152,7 +163,7 @@ async function createVolume(
     name,
     slot: "",
     restoredAt: "",
-    labels: { [STACK_LABEL]: stack },
+    labels,
   });
   await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
   return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: [] };

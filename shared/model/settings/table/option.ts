@@ -94,7 +94,7 @@ export const OPTION = group(
     },
     settings: {
       summary:
-        "Write the configs and secrets at these targets into the volumes at these targets, unless a task has changed them",
+        "Write the configs and secrets at these targets into the volumes at these targets, unless a task has changed them; with TARGET:keep, a file also outlasts its entry",
       syntax: jsonList(matching(/^\/[^\n]+$/, "an absolute path")),
       role: "operator",
       flag: "mount",

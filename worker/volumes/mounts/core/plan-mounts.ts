@@ -1,8 +1,9 @@
 /** Finds the volumes of a container that get settings or hold a single file, and the mounts that follow from that. */
 import type { Mount } from "../../../../shared/docker-api/mount.js";
+import { parseSettingEntry } from "../../../../shared/model/volumes/directory-volumes.js";
 import { isFileMount, VOLUME_FILE } from "../../../../shared/model/volumes/file-volumes.js";
 import { containsPath } from "../../../../shared/model/volumes/host-directories.js";
-import type { VolumeShape } from "./merge-script.js";
+import type { VolumeShape } from "./merge-arguments.js";
 
 /** The engine mounts a volume with options only while a container has it. */
 const HIDDEN_FOLDER = "/dev/skep";
@@ -10,8 +11,15 @@ const HIDDEN_FOLDER = "/dev/skep";
 export interface PreparedVolume {
   readonly name: string;
   readonly shape: VolumeShape;
-  /** The path of each setting in the volume, and of the file on the host that has its content. */
-  readonly settings: readonly { readonly path: string; readonly hostPath: string }[];
+  readonly settings: readonly ShippedSetting[];
+}
+
+export interface ShippedSetting {
+  /** Its path in the volume. */
+  readonly path: string;
+  /** The file on the host that has its content. */
+  readonly hostPath: string;
+  readonly isKept: boolean;
 }
 
 export interface MountPlan {
@@ -21,14 +29,16 @@ export interface MountPlan {
 }
 
 /**
- * @param listed the option `settings`: the targets of volumes, and of the files that go into them
+ * @param option the option `settings`: the targets of volumes, and of the files that go into them
  * @param fileTargets the targets of the task's secrets and configs, which `mounts` has as bind mounts
  */
 export function planMounts(
   mounts: readonly Mount[],
-  listed: readonly string[],
+  option: readonly string[],
   fileTargets: readonly string[],
 ): MountPlan {
+  const entries = option.map(parseSettingEntry);
+  const listed = entries.map(({ target }) => target);
   const volumes = mounts
     .filter(({ Source = "", Type }) => Type === "volume" && Source !== "")
     .filter((mount) => isFileMount(mount) || isWholeAndListed(mount, listed))
@@ -47,6 +57,7 @@ export function planMounts(
         .map(({ Source = "", Target = "" }) => ({
           path: isFileMount(volume) ? VOLUME_FILE : Target.slice(`${volume.Target ?? ""}/`.length),
           hostPath: Source,
+          isKept: entries.some(({ isKept, target }) => isKept && target === Target),
         })),
     })),
   };

@@ -36,7 +36,11 @@ export function isKnownPath(view: StoreView, path: string): boolean {
 
 /** A node whose tasks are processes mounts nothing. */
 export function hostsToAsk(view: StoreView): Node[] {
-  return view.nodes().filter(({ description }) => description?.Volumes !== undefined);
+  return view
+    .nodes()
+    .filter(
+      ({ description }) => (description?.Volumes ?? description?.ContainerOptions) !== undefined,
+    );
 }
 
 /** @throws InvalidArgumentError, FailedPreconditionError */

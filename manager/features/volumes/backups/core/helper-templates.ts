@@ -12,6 +12,7 @@ import {
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../../../shared/model/stable-hash.js";
 import { ANONYMOUS_VOLUMES_LABEL } from "../../../../../shared/model/volumes/anonymous-volumes.js";
+import { isFileMount } from "../../../../../shared/model/volumes/file-volumes.js";
 
 export const REPOSITORY_FOLDER = "/repository";
 
@@ -127,6 +128,10 @@ export function serviceCopyTemplate(
 ): TaskSpec {
   const Mounts = (ContainerSpec.Mounts ?? [])
     .filter((mount) => !isSocket(mount))
+    // An empty directory cannot take the place of a file.
+    .filter(
+      (mount) => !isFileMount(mount) || restored.some(({ source }) => source === mount.Source),
+    )
     .map((mount) => mountInCopy(mount, restored));
   const Labels = {
     ...ContainerSpec.Labels,

@@ -8,7 +8,9 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { ProjectFolder } from "../../../test/project-folder.js";
 import { describeIf } from "../../../test/setup/requirements.js";
-import { mergeScript, type VolumeShape } from "./core/merge-script.js";
+import { mergeArguments, type VolumeShape } from "./core/merge-arguments.js";
+
+const SCRIPT = join(import.meta.dirname, "merge-settings.sh");
 
 function volumeWith(files: Record<string, string>, shape: VolumeShape = "directory") {
   const volume = new ProjectFolder({ other: "of a task", ...files });
@@ -26,11 +28,11 @@ function volumeWith(files: Record<string, string>, shape: VolumeShape = "directo
         rmSync(join(shipped.path, String(index)), { force: true });
         shipped.write(String(index), text, mode);
         const sha256 = createHash("sha256").update(text).digest("hex");
-        return { path, source: String(index), sha256 };
+        return { path, source: String(index), sha256, isKept: path.startsWith("untracked") };
       });
       const paths = { volume: volume.path, shipped: shipped.path };
-      const { args, text } = mergeScript(shape, listed, paths);
-      return execFileSync("sh", ["-c", text, "sh", ...args], { encoding: "utf8", stdio: "pipe" });
+      const args = [SCRIPT, ...mergeArguments(shape, listed, paths)];
+      return execFileSync("sh", args, { encoding: "utf8", stdio: "pipe" });
     },
   };
 }
@@ -81,6 +83,22 @@ describeIf(
       volume.ship({});
       volume.ship({ b: "1" });
       expect(["a", "b"].map(volume.read)).toEqual(["1", "1"]);
+    });
+
+    test("that Git does not track outlast a checkout without them, and still get their edits", () => {
+      const volume = volumeWith({});
+      volume.ship({ a: "1", untracked: "1" });
+      volume.ship({ a: "1" });
+      expect(volume.read("untracked")).toBe("1");
+      expect(volume.ship({ a: "1", untracked: "2" })).toBe("");
+      expect(volume.read("untracked")).toBe("2");
+    });
+
+    test("can become a directory, and do not fail on a task's file in that place", () => {
+      const volume = volumeWith({});
+      volume.ship({ a: "1" });
+      expect(volume.ship({ "a/b": "1", "other/c": "1" })).toBe("kept other/c\n");
+      expect(["a/b", "other"].map(volume.read)).toEqual(["1", "of a task"]);
     });
 
     test("a single file keeps its inode, and must not be a link", () => {
