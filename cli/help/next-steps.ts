@@ -24,7 +24,7 @@ const NEXT_STEPS: readonly (readonly [pattern: RegExp, advice: string])[] = [
   ],
   [
     /existing object: network /,
-    "Choose another name. 'skep network ls' shows those that are taken.",
+    "Choose another name. 'skep network ls' shows those that are taken. If Compose has made it on this host, 'docker compose down' removes it, and keeps named volumes and directories.",
   ],
   [
     /(secret|config) '(\S+)' is in use by the following/,
