@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { findStandbyProblems } from "../../manager/features/volumes/monitoring/core/standby-problems.js";
 import { recoveryOf } from "../../manager/features/volumes/operations/core/replace/recovery-outlook.js";
+import { standbyToStart } from "../../manager/features/volumes/operations/core/steps/start-standby.js";
 import { volumePlace } from "../../manager/scheduling/volumes/core/volume-node.js";
 import { N1, N2, type OperationWorld } from "../backups/operation-world.js";
 import { runAdvice } from "../setup/advice.js";
@@ -120,6 +121,8 @@ describe("a former primary", () => {
     expect.soft(problem?.remedy).toContain(advice);
     expect.soft(JSON.stringify(recoveryOf(world.view, "a"))).toContain(advice);
     expect.soft((await world.skep("volume ls")).stderr).toContain(advice);
+    const plan = standbyToStart(world.view, "a");
+    expect.soft(plan.warnings.join()).toContain("`skep node update --availability active n1`");
     await world.apply({ kind: "remove-node", nodeId: N2 });
     await world.pass(30);
     expect(waitOf(world)).toContain(advice);

@@ -1,6 +1,6 @@
 /** A user's choice to go on with the standby of a lost primary, or with a former one, however old it is. */
 import { formatTime } from "../../../../../../shared/model/format-time.js";
-import { isDown, type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import { isDown, type Node, nodeAvailability, nodeHostname } from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { fail } from "../../../../../leader/operations/core/step.js";
 import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
@@ -47,12 +47,17 @@ export function standbyToStart(view: StoreView, key: string): ChosenStandby {
   const taken = groupsOfSet(view, key).filter((group) => group.some(isReceived));
   const received = taken.flat().filter(isReceived);
   const unfenced = `Skep cannot fence node ${primary} for this standby: make sure that the host is switched off, or its tasks may still serve`;
+  const warnings = received.every((member) => provesFence(node, member)) ? [] : [unfenced];
+  if (nodeAvailability(node) !== "active")
+    warnings.push(
+      `the services start only once node ${nodeHostname(node)} is active: run \`skep node update --availability active ${nodeHostname(node)}\``,
+    );
   return {
     node,
     sources: received.map((member): Source => ({ key: member.key, via: "standby" })),
     volumes: taken.flat().map((member) => member.key),
     takenAtMs: Number.isFinite(takenAtMs) ? takenAtMs : undefined,
-    warnings: received.every((member) => provesFence(node, member)) ? [] : [unfenced],
+    warnings,
   };
 }
 
