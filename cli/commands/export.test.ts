@@ -181,7 +181,7 @@ test("--stack selects stacks, and --digests keeps the image that runs", async ()
 
 test("an image that only this cluster has is named", () => {
   const spec = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "skep.internal/web:1" } } };
-  const services = [{ spec }] as unknown as ClusterObjects["services"];
+  const services = [{ service: { ID: "s" }, spec }] as unknown as ClusterObjects["services"];
   const cluster = { services, networks: [], secrets: [], configs: [], nodes: [], tasks: [] };
   expect(exportFiles(cluster, { stacks: [], digests: "removed" }).warnings).toEqual([
     expect.stringMatching(/^web: the image skep.internal\/web:1, .*push it to a registry/),

@@ -13,6 +13,7 @@ import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../operations/apply-update.js";
+import { hasRunOnce } from "../stacks/core/has-run-once.js";
 import { deployedStack, selectNamed } from "../stacks/deployed-services.js";
 import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 import { type DeployedService, rollOut } from "../stacks/roll-out.js";
@@ -68,13 +69,8 @@ async function runsToItsEnd(client: Client, service: Service): Promise<boolean> 
   if (isJob(spec) || isScheduled(spec)) return true;
   if ((spec.TaskTemplate?.RestartPolicy?.Condition ?? "any") !== "any")
     return (await startedTasks(client, service)).length === 0;
-  // A service without `restart` that has run once has no task left that should run.
   const query = { filters: filterQuery({ service: [service.ID] }) };
-  const tasks = await client.request("GET /tasks", { query });
-  return (
-    tasks.some(({ Status }) => Status.State === "complete") &&
-    tasks.every(({ DesiredState }) => DesiredState === "shutdown")
-  );
+  return hasRunOnce(await client.request("GET /tasks", { query }));
 }
 
 /** @throws UsageError */

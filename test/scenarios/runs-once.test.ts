@@ -1,4 +1,7 @@
 // A service without `restart` that ends with 0 during its deployment has run once. A server returns.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
@@ -7,6 +10,7 @@ import { MINUTE_MS } from "../../shared/core/time.js";
 import { nodeHostname } from "../../shared/model/node.js";
 import type { Task } from "../../shared/model/task.js";
 import { ReleasedProject } from "../setup/released-project.js";
+import { runSkep } from "../setup/run-skep.js";
 
 let shop: ReleasedProject;
 
@@ -77,6 +81,19 @@ describe("a service that has run once", () => {
     expect(await statesLater()).toEqual([]);
     await shop.deployed(file());
     expect(await statesLater()).toEqual(["complete"]);
+  });
+
+  test("is exported so that Swarm does not repeat it", async () => {
+    await shop.deployed(file());
+    const output = join(shop.folder.path, "export");
+    const { api, clock } = shop.swarm;
+    await runSkep(["export", "-o", output], { socketPath: api.socketPath, clock });
+    const text = readFileSync(join(output, "myshop.yaml"), "utf8");
+    expect(text.match(/^ {2}(?:init|web):|condition: .*/gm)).toEqual([
+      "  init:",
+      "condition: on-failure",
+      "  web:",
+    ]);
   });
 
   test("leaves no record when it is removed", async () => {

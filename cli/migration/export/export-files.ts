@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import { UsageError } from "../../errors.js";
+import { hasRunOnce } from "../../stacks/core/has-run-once.js";
 import { requestedImage } from "../../stacks/specs/image-name.js";
 import { scopedName } from "../../stacks/specs/stack-names.js";
 import { withChosenSubnets } from "../chosen-subnets.js";
@@ -89,11 +90,18 @@ function storedImage({ Name = "", TaskTemplate }: ServiceSpec): string[] {
 type Groups = ReadonlyMap<string | undefined, readonly ServiceSpec[]>;
 
 function serviceGroups(
-  { services }: ClusterObjects,
+  { services, tasks }: ClusterObjects,
   { stacks: selected, digests }: ExportOptions,
 ): Groups {
   const groups = new Map<string | undefined, ServiceSpec[]>();
-  for (const { spec } of services) {
+  const ended = new Set(
+    tasks.filter(({ Status }) => Status.State === "complete").map(({ ServiceID }) => ServiceID),
+  );
+  for (const { service, spec: deployed } of services) {
+    const isOver =
+      ended.has(service.ID) &&
+      hasRunOnce(tasks.filter(({ ServiceID }) => ServiceID === service.ID));
+    const spec = isOver ? withoutRepetition(deployed) : deployed;
     // A waiting service still runs in the Docker Swarm, where its replicas must not become 0.
     if (isWaiting(spec)) continue;
     const stack = stackOf(spec);
@@ -105,6 +113,15 @@ function serviceGroups(
   if (missing.length > 0) throw new UsageError(`no services in stack: ${missing.join(", ")}`);
   // The groups are sorted, so that the same cluster gives the same files.
   return new Map([...groups].toSorted(([a = "~"], [b = "~"]) => (a < b ? -1 : 1)));
+}
+
+/** Swarm would start a service that has run once again and again. */
+function withoutRepetition(spec: ServiceSpec): ServiceSpec {
+  const { Mode, TaskTemplate: task = {} } = spec;
+  const { Condition = "any" } = task.RestartPolicy ?? {};
+  if (Mode?.Replicated === undefined || Condition !== "any") return spec;
+  const RestartPolicy = { ...task.RestartPolicy, Condition: "on-failure" as const };
+  return { ...spec, TaskTemplate: { ...task, RestartPolicy } };
 }
 
 /** A service with another name than `docker stack` would give it belongs to no stack here. */
