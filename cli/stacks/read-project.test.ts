@@ -104,3 +104,20 @@ test.each([
   for (const sample of layered(`environment: ${before}`, "environment: { A: !reset null }"))
     expect(warningsOf(sample)).toMatch(warning);
 });
+
+const SOCKET = "volumes: [/var/run/docker.sock:/var/run/docker.sock]";
+
+test.each([
+  [
+    'restart: "no", depends_on: [db]',
+    /depends_on: the name db works only once that service is healthy/,
+  ],
+  ['restart: "no", depends_on: { db: { condition: service_healthy } }', /^$/],
+  ["depends_on: [db]", /^$/],
+  [`${SOCKET}, command: -f com.docker.compose.project=x`, /filter by com.docker.stack.namespace/],
+  [SOCKET, /^$/],
+])("a service with %s has the warnings %s", (keys, warning) => {
+  const db = "db: { image: db, healthcheck: { test: ready } }";
+  const files = { "compose.yaml": `services: { ${db}, web: { image: web, ${keys} } }` };
+  expect(warningsOf({ files, env: {} })).toMatch(warning);
+});

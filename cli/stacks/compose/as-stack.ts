@@ -1,12 +1,14 @@
 /** Rewrites a project of `skep deploy`, which was written for one host, in the terms of a stack. */
 import { Problems } from "../core/problems.js";
 import type { Project } from "../project.js";
+import { warnOfClusterDifferences } from "./cluster-differences.js";
 import { withClusterNetworks } from "./cluster-networks.js";
 
 /** Bind mounts stay for `withDirectories`, which must ask the cluster. @throws ComposeFileError */
 export function asStack(project: Project): Project {
   const problems = new Problems();
   const model = withClusterNetworks(project, problems);
+  warnOfClusterDifferences(project, problems);
   problems.throwErrors();
   const services = [...(model.services ?? [])];
   return {
