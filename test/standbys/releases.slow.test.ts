@@ -55,3 +55,27 @@ test("a rollback names the snapshot on the former host, and its advice restores 
     /^myshop_data .* current +restored from the snapshot before release 2, taken /m,
   );
 });
+
+test("a task on a lost host does not delay a later release", async () => {
+  const project = await DataProject.start();
+  const { shop } = project;
+  const { swarm } = shop;
+  const withWeb = (image: string) =>
+    file("db").replace(
+      "services:",
+      `services:\n  web: { image: "${image}", ports: [{ target: 80, published: 80, mode: host }], deploy: { placement: { constraints: [node.role==worker] }, update_config: { order: stop-first } } }`,
+    );
+  await shop.output("node update --availability pause manager1");
+  await shop.output("node update --availability pause n2");
+  await shop.deployed(file("db"));
+  await shop.output("node update --availability active n2");
+  await shop.output("node update --availability pause n1");
+  await shop.deployed(withWeb("web:1"));
+  await shop.output("node update --availability active n1");
+  await swarm.report("n2", {}, "down");
+  await swarm.clock.advance(10 * MINUTE_MS);
+  expect(await shop.output("service ps myshop_web")).toMatch(/ n2 +Shutdown +Lost/);
+  project.takeEvents();
+  await shop.deployed(withWeb("web:2"));
+  expect(project.takeEvents()).toEqual(["end web:1 on n1", "snapshot on n1", "start web:2 on n1"]);
+});

@@ -7,7 +7,6 @@ import type { DeploymentPlan } from "../../../../../../shared/docker-api/deploym
 import type { ServiceStep } from "../../../../../../shared/docker-api/stack-plan.js";
 import { assert } from "../../../../../../shared/errors/assert.js";
 import { isPlaced } from "../../../../../../shared/model/task.js";
-import { isTerminal } from "../../../../../../shared/model/task-state.js";
 import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import {
   allVolumes,
@@ -21,6 +20,7 @@ import { asDiscarded } from "../../../../volumes/operations/core/steps/release-s
 import { isBeingTaken, pooledVolumes, type VolumeWithCopy } from "../../plan/core/snapshots.js";
 import { createsTasks } from "../../plan/core/wanted-spec.js";
 import { type DeploymentStep, type StageInput, waitAtMost, warning } from "../deployment-step.js";
+import { liveTasksOf } from "../live-tasks.js";
 import { type StagedService, stagedServices } from "../stage.js";
 import { servingService } from "./may-have-served.js";
 
@@ -79,12 +79,11 @@ export function planAroundSnapshot(
   return waitAtMost(input, "until the old tasks have stopped", OTHERS_MS) ?? begin(input);
 }
 
+/** A task on a lost host is reported as stopped only when that host returns, so it does not count. */
 function hasStopped(view: StoreView, name: string): boolean {
   const service = view.serviceByName(name);
-  const tasks = service === undefined ? [] : view.tasksOfService(service.id);
-  return tasks
-    .filter(isPlaced)
-    .every(({ desired, status }) => desired === "ready" || isTerminal(status.state));
+  const tasks = service === undefined ? [] : liveTasksOf(view, service.id);
+  return tasks.filter(isPlaced).every(({ desired }) => desired === "ready");
 }
 
 /** The copies are in the records before they exist, together with what the stack was doing. */
