@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { isStackRunning } from "../../manager/features/stacks/releases/core/stack-content.js";
 import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
 import { listRecords } from "../../manager/store/records/core/read-records.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
@@ -104,6 +105,16 @@ describe("a service that has run once", () => {
 });
 
 describe("a service runs once", () => {
+  test("while an earlier task is on a lost host", async () => {
+    await shop.output("node update --availability pause manager1");
+    await shop.deployed(file("restart: on-failure", { init: "server" }));
+    await shop.swarm.report(hostOf("init"), {}, "down");
+    await statesLater();
+    await shop.swarm.hosts.end(tasksOf("init").at(-1)!.id, 0);
+    expect(await statesLater()).toEqual(["running", "complete"]);
+    expect(isStackRunning(shop.state, "myshop")).toBe(true);
+  });
+
   test("with --detach", async () => {
     await shop.deployed(file(), "--detach");
     expect(await statesLater()).toEqual(["complete"]);

@@ -108,7 +108,7 @@ describeWithLab("a project with directories", () => {
     expect(await within("app", "cat /conf/b.conf")).toBe("b2\n");
   });
 
-  test("has all of it on the standby after the loss of its host", async () => {
+  test("has all of it on the standby after the loss of its host, and takes a release meanwhile", async () => {
     await within("app", "echo last >>/app.db; sync");
     const writtenMs = Date.now();
     await eventuallyPasses(async () => {
@@ -126,6 +126,9 @@ describeWithLab("a project with directories", () => {
       expect(await within("app", "tail -n 2 /app.db; cat /conf/a.conf")).toBe("row\nlast\na2\n");
       expect(await within("proxy", "cat /www/new /cache/hit")).toBe("new\nhit\n");
     });
+    folder.write("conf/a.conf", "a3\n");
+    expect(await deploy()).toContain("Took a snapshot");
+    expect(await within("app", "cat /conf/a.conf")).toBe("a3\n");
     await cluster.lab.on(host);
     await cluster.converged();
   });

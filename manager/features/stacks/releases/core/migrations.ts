@@ -6,8 +6,9 @@ import { isRouted } from "../../../../../shared/model/route.js";
 import { isScheduled } from "../../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
-import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import { mayRunOnce } from "../../../../orchestration/orchestrator/core/runs-once.js";
+import { isOnDownNode } from "../../../../store/core/task-counts.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releaseRecords } from "../../../../store/records/core/read-releases.js";
 
@@ -37,9 +38,14 @@ export function hasCompleted(view: StoreView, { id }: Service): boolean {
   const tasks = view.tasksOfService(id);
   const newest = tasks.reduce((highest, { revision }) => Math.max(highest, revision), 0);
   return (
-    tasks.every(({ status }) => isTerminal(status.state)) &&
+    tasks.every((task) => isTerminal(task.status.state) || isLeftBehind(view, task)) &&
     tasks.some(({ revision, status }) => revision === newest && status.state === "complete")
   );
+}
+
+/** A replaced task on a lost host gets no last state until that host returns. */
+function isLeftBehind(view: StoreView, task: Task): boolean {
+  return !shouldRun(task.desired) && isOnDownNode(view, task);
 }
 
 /** Whether the job got a run at this time or later, and no task of that run has had a host yet. */
