@@ -135,6 +135,7 @@ describe("a directory of the project", () => {
     const compose = file({ web: ["./conf:/etc/app"] });
     expect(await deploy(compose)).toContain("it has settings: your edits arrive");
     expect(await settings()).toEqual(["/etc/app", "/etc/app/app.yml"]);
+    expect(await project.output("config ls --quiet")).toBe("");
     project.folder.write("conf/app.yml", "2");
     project.folder.write("conf/cache", BINARY);
     project.folder.write("conf/state.json", "{}");

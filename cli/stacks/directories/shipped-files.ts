@@ -83,6 +83,8 @@ function shipmentOf(volume: ServiceVolume, service: ComposeService, { folder }: 
       readLocalFiles(join(settings.source, path), () => false).files.map((file) => ({
         ...file,
         path,
+        // Applications keep their tokens in these files, and Git does not keep the mode that would say so.
+        section: file.bytes > 0 ? ("secrets" as const) : file.section,
       })),
     );
     return { volumes: [volume], files, source: settings.source };
