@@ -37,11 +37,10 @@ export async function warnOfKeptSettings(
       const service = scopedName(stack, mount.key);
       const present = await unless("failed", readFromTask(context.client, service, target));
       if (present === undefined || present.equals(context.readFile(file))) continue;
-      const exec = `skep exec -T ${service}`;
       const lines = [
         `WARNING: ${mount.key} does not have your version of ${shownPath(file)}, because its volume has another one, which a task may have written.`,
-        `to see that version, run: ${exec} cat ${shellWord(target)}`,
-        `to overwrite it, run: ${exec} tee ${shellWord(target)} <${shellWord(shownPath(file))} >/dev/null && skep restart ${service}`,
+        `To see that version, run \`skep exec -T ${service} cat ${shellWord(target)}\``,
+        `To overwrite it, run \`skep exec -T ${service} tee ${shellWord(target)} <${shellWord(shownPath(file))}\`, and then \`skep restart ${service}\``,
       ];
       printLine(context.stderr, lines.join("\n  "));
     }

@@ -105,6 +105,6 @@ export function warnOfUnsentData(
   if (seededAtMs !== undefined && dataChangedAtMs <= seededAtMs) return;
   problems.warn(
     mount.at,
-    `services.${mount.key}.volumes: the volume ${name} exists, so it does not get the data that ${shownPath(source)} has now. For a setting, ${SETTING_CHOICE}. To replace the volume's data, remove the stack, and run \`skep volume rm ${name}\`.`,
+    `services.${mount.key}.volumes: the volume ${name} exists, so it does not get the data that ${shownPath(source)} has now. For a setting, ${SETTING_CHOICE}. Send a single file with \`skep cp FILE SERVICE:PATH\`. To discard all that the volume has and begin with the directory, remove the stack, and run \`skep volume rm ${name}\`.`,
   );
 }

@@ -67,7 +67,7 @@ export const DIRECTORIES = group(
     },
     host: {
       summary:
-        "The host that has the directories for the service's first start, which skep deploy finds by itself",
+        "The host that has the directories for the service's first start, which a deployment finds by itself",
       syntax: matching(/^\S+$/, "the name of a host"),
       role: "operator",
     },
