@@ -245,6 +245,11 @@ describe("an update", () => {
     expect(lastOf([{ tasks: ["1 running"], status }]).verdict.kind).toBe("converged");
   });
 
+  test("with status completed waits for the slots of a later scaling", () => {
+    const status = { State: "completed" as const };
+    expect(lastOf([{ tasks: ["1 running", "2 starting"], status }]).verdict.kind).toBe("waiting");
+  });
+
   test("an update status from before the change is ignored", () => {
     const status = { State: "paused" as const, Message: "long ago" };
     expect(lastOf([{ tasks: ["1 running"], status }], "forward", { status }).verdict.kind).toBe(

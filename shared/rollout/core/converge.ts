@@ -110,6 +110,7 @@ export function checkConvergence(
   // of the update. They also skip the slots of lost nodes, which may be all slots.
   if (
     state === "completed" &&
+    !hasNewSlot(observation) &&
     !complete &&
     observation.tasks.some(({ NodeID = "" }) => observation.liveNodes.has(NodeID)) &&
     unready.length === 0 &&
@@ -189,6 +190,17 @@ function hasEndedSlot({ service, tasks: all }: Observation): boolean {
     ({ Slot, Status }) =>
       !slots.has(Slot) && ["complete", "failed", "rejected"].includes(Status.State),
   );
+}
+
+/** Whether the first task of a slot is on its way. An update does not wait for the slots of a later scaling. */
+function hasNewSlot({ tasks }: Observation): boolean {
+  const started = new Set(tasks.filter((task) => !isOnItsWay(task)).map(({ Slot }) => Slot));
+  return tasks.some(({ Slot }) => !started.has(Slot));
+}
+
+function isOnItsWay({ DesiredState, Status }: Task): boolean {
+  const isHindered = Status.Err !== undefined || Status.NodeDown === true;
+  return DesiredState === "running" && Status.State !== "running" && !isHindered;
 }
 
 function freshStatus(service: Service, before: Convergence): UpdateStatus | undefined {

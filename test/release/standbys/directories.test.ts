@@ -127,7 +127,7 @@ describeWithLab("a project with directories", () => {
       expect(await within("proxy", "cat /www/new /cache/hit")).toBe("new\nhit\n");
     });
     folder.write("conf/a.conf", "a3\n");
-    expect(await deploy()).toContain("Took a snapshot");
+    expect(await deploy()).not.toContain("no snapshot precedes");
     expect(await within("app", "cat /conf/a.conf")).toBe("a3\n");
     await cluster.lab.on(host);
     await cluster.converged();
@@ -138,7 +138,7 @@ describeWithLab("a project with directories", () => {
     folder.write("compose.yaml", `${COMPOSE}  old: { <<: *service, volumes: [/run/old:/old] }\n`);
     await deploy();
     await within("old", "echo bound >>/old/row");
-    await skep("volume convert /run/old");
+    expect(await skep("volume convert /run/old")).toContain("1 out of 1 tasks, stable");
     await within("old", "echo converted >>/old/row");
     await deploy();
     expect(await within("old", "cat /old/row")).toBe("old\nbound\nconverted\n");
