@@ -1,6 +1,11 @@
 /** A user's choice to go on with the standby of a lost primary, or with a former one, however old it is. */
 import { formatTime } from "../../../../../../shared/model/format-time.js";
-import { isDown, type Node, nodeAvailability, nodeHostname } from "../../../../../../shared/model/node.js";
+import {
+  isDown,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../../../shared/model/node.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import { fail } from "../../../../../leader/operations/core/step.js";
 import { replicationReport } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
