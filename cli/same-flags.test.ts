@@ -92,6 +92,7 @@ const ADDED = [
   "volume assign",
   "volume backup",
   "volume cancel",
+  "volume convert",
   "volume inspect",
   "volume ls",
   "volume move",

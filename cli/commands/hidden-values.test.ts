@@ -97,7 +97,7 @@ test.each([
   ['command: "serve ${PW}"', "it's", 'not the value of "serve ${PW}"'],
   ['environment: "A=${PW}"', "", 'not the value of "A=${PW}"'],
   ['environment: ["=${PW}"]', "", "it has no name"],
-  ["env_file: .env", "{{", "template in the variable PW: unclosed action"],
+  ["env_file: .env", String.raw`{{secret \"none\"}}`, "variable PW: the service has no secret"],
   ['x-ready: { path: "/up?key=${PW}" }', " ", "must be a path"],
 ])("the error for %s does not quote the value", async (keys, ending, message) => {
   shop.folder.write(".env", `PW="first-s3cret${ending}"`);

@@ -199,16 +199,17 @@ describe("a service", () => {
       expect(await messageOf(api.post(path, {}))).toEqual([400, message]);
   });
 
-  test.each(['{{secret "key"}}', '{{config "conf"}}', '{{env "HOME"}}'])(
-    "has no %s in its own templates",
-    async (text) => {
-      const created = api.post("/services/create", serviceWith({ Env: [`A=${text}`] }));
-      expect(await messageOf(created)).toEqual([
-        400,
-        expect.stringMatching(/failed to expand template .*function "(secret|config|env)"/),
-      ]);
-    },
-  );
+  test.each([
+    ['{{secret "key"}}', 'no secret with the target "key"'],
+    ['{{config "conf"}}', 'function "config"'],
+    ['{{env "HOME"}}', 'function "env"'],
+  ])("refuses %s in a variable", async (text, cause) => {
+    const created = api.post("/services/create", serviceWith({ Env: [`A=${text}`] }));
+    expect(await messageOf(created)).toEqual([
+      400,
+      expect.stringMatching(`failed to expand template .*${cause}`),
+    ]);
+  });
 
   test("refers to its credential spec among its configs", async () => {
     const Privileges = { CredentialSpec: { Config: "c1" } };
