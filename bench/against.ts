@@ -1,6 +1,9 @@
 /**
  * `--against COMMIT`: runs a benchmark of this checkout and of another commit in turns, each with its
  * own code, and gives each figure the other commit's as a peer.
+ *
+ * It takes two turns, or `--turns N`, and compares figures of the same name and unit. The other
+ * commit stays built in `/var/cache/skep`, or in `~/.cache/skep` without root.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -3,6 +3,8 @@
  * compared with creating the same thirty containers directly, at the concurrency that suits the
  * engine best. Both are timed by the engine's events, alternating on one engine. Then
  * Skep is compared with Docker Swarm and Nomad.
+ *
+ * The engine alone gets the fastest of five concurrencies.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

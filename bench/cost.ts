@@ -1,4 +1,10 @@
-/** Processor time per task that is started, updated and stopped: of Skep on all hosts, and of the engines. */
+/**
+ * Processor time per task that is started, updated and stopped: of Skep on all hosts, and of the
+ * engines.
+ *
+ * With an overlay network, V8's compiler takes a quarter of Skep's time. The rest is files and the
+ * host's `ip`, `bridge` and `conntrack`, which netlink could replace.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { type Part, processorSeconds } from "./cost/host-usage.js";

@@ -1,6 +1,10 @@
 /**
  * An image from a developer's engine to the engines of three hosts: through the cluster, and through
  * Debian's docker-registry, in turns. Each round has new content, which was built before the clock starts.
+ *
+ * The registry keeps one copy, without TLS. Skep's managers encrypt, verify, sync and serve three
+ * copies, on the cores that four engines use too. A manager's memory grew by 42 MB for 200 MB, and
+ * by 21 MB for 1,000 MB.
  */
 import { spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,6 +1,14 @@
 /**
  * What three managers use while nothing happens, with a routed service of three replicas. Then `skepd` is
  * stopped, and three managers of Docker Swarm run the same service with a published port.
+ *
+ * The figures average one minute, without Caddy's own CPU time. Skep exchanges Raft heartbeats ten
+ * times a second, and Docker Swarm once. Reading them through gRPC takes 38 %, timers 20 %, and the
+ * kernel 19 %. Heartbeats could have their own transport.
+ *
+ * Measured once: idle managers need a sixth less CPU time with `--heartbeat-tick 4`, and a third
+ * less if they also ping each other a tenth as often. Neither is the default: the first lets a
+ * shorter pause cause an election, and the second finds a dead connection later.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,13 @@
 /**
  * What a manager and a worker use while nothing happens, with ten tasks each and a published port.
  * Then `skepd` is stopped, and Nomad and Docker Swarm run the same tasks, one after the other.
+ *
+ * There is one manager. The figures average three minutes for Skep, and one for the peers. The
+ * memory is that of `skepd`; its programs, including the DNS server, need 14 MB more. Nomad's
+ * published memory is from another run.
+ *
+ * Netlink could list the listening ports, because reading `/proc/net/tcp` takes an eighth of a
+ * worker's time. It could also report new addresses, which are polled.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 

@@ -1,6 +1,13 @@
 /**
  * `npm run bench -- NAME`: runs one benchmark and prints its figures with their peers and targets,
  * and the machine.
+ *
+ * The comment of each benchmark has its method. The shares of CPU time in these comments come from
+ * `perf record` or V8's profiler.
+ *
+ * These times have no benchmark, and were measured once. Listing the references for a snapshot of
+ * 100,000 tasks takes 5 ms. A dry run, which reads a service's tasks again in each pass, takes 40
+ * ms to reach its limit of 15,000 reads.
  */
 import { parseArgs } from "node:util";
 

@@ -2,6 +2,25 @@
  * A million tasks of a thousand services on five thousand nodes, and the same at a tenth and at a
  * hundredth of that size: time and memory must grow no faster than the tasks. Then the same question
  * for stacks with networks, published ports and routes, on up to a thousand nodes.
+ *
+ * The agents are real, but their engines and disks are simulated. They run in ten processes of
+ * lower priority, which each start eight sessions at a time and, unlike the managers, have larger
+ * heaps than V8's default. These processes pause while the managers are busy
+ * (`agents_pause_ms_max`). Among 500 nodes, heartbeats are 1.25 s apart and a node may be silent
+ * for 3.75 s, so a pause above 2.5 s can get nodes marked down. A process that was suspended for 2
+ * s lost none of its 50 nodes; after 2.8 s it lost 43. This is the likely cause when a run of that
+ * size loses a few nodes.
+ *
+ * A full garbage collection stops the leader, and so `service ls`, for 2 to 3 s. The leader needs
+ * most of a core: 22 % applies commands, 14 % sends assignments, and 11 % is garbage collection. To
+ * be faster, agents need their own cores, and garbage collection a free core or tasks outside the
+ * heap.
+ *
+ * In the published comparison with 0.3.0, the versions took turns, the data directories were in
+ * memory, and a profiler ran for a part of each second run. The limit for joins in the benchmark of
+ * 0.3.0 was raised, and the CPU times come from `ps`. The runs of 0.3.0 differ as much as the two
+ * versions do. The leaders' profiles are alike, except for encoding assignments (5 % instead of 2
+ * %) and for the rules of problems (1 %).
  */
 import { runScenario, TASKS_PER_NODE } from "./million/scenario.js";
 import { runStacks } from "./million/stacks.js";

@@ -1,6 +1,15 @@
 /**
  * `skep volume move` between two workers, while 5 % of the content changes, in turns with one pass of rsync
  * over SSH between the same hosts.
+ *
+ * 100 files go through the manager, and five are rewritten after the first pass. The downtime lasts
+ * from the task's stop signal to the start of the new task. The peer is `rsync -aHAXS`, which does
+ * not sync the disk.
+ *
+ * The two cores are the limit: 12 % is idle, rsync with its pipes takes 20 %, and Node.js, mostly
+ * the three `skepd`, 61 %. That is 22 % for garbage collection, because each chunk gets a new
+ * buffer, 12 % in the kernel, 6 % for TLS and 21 % for the rest. A `skepd` grew by up to 42 MB for
+ * 1 GiB, and 55 MB for 10 GiB.
  */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

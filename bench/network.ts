@@ -1,6 +1,9 @@
 /**
  * Cost of the data plane: throughput of each path to a task, and the time to program a node's
  * kernel.
+ *
+ * To be faster, a change could stop recomputing the tables, names and state file of all 10,000
+ * endpoints.
  */
 import { spawnSync } from "node:child_process";
 

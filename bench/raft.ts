@@ -2,6 +2,12 @@
  * Entries per second that three managers commit, each in its own process, over gRPC and with
  * fdatasync. They are proposed on the leader, as most writes of a scheduler are. Compared with etcd
  * in the same run, whose puts come from clients.
+ *
+ * Only Skep uses TLS. With `--encrypted`, it commits 0.88 times as much with 64 writers, and 0.99
+ * times with 256.
+ *
+ * Measured once: `fdatasync` on ext4 takes 0.28 ms with a new file size, and 0.16 ms without.
+ * CRC-32C in TypeScript reaches 1.2 GB/s.
  */
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -3,6 +3,13 @@
  * laboratory are disconnected, and the engines' events show when the last replacement runs. Also
  * measures how long surplus tasks run after the host returns, and checks that no other task was
  * replaced. Last, how soon a failover reaches clients with open connections.
+ *
+ * `recover` has twenty rounds for Skep and `recover-short` five. Each peer is measured once. For
+ * the figure of a client with an idle connection, the host is switched off; a virtual IP and a
+ * published port gave the same times.
+ *
+ * To be faster, followers could warm up the leader's code, whose first run delays the next write by
+ * 0.1 to 0.2 s.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,20 @@
 /**
  * What a developer waits for: `skep deploy` to three hosts after the edit of one file, and after no edit,
  * in turns with `docker compose up --build --wait` on the developer's own host.
+ *
+ * The project has a routed application with three replicas and a worker, and is deployed in three
+ * rounds. The developer's host has Docker 29 and buildx. For `docker save`, its engine has another
+ * loopback than `skep`, as in Docker Desktop. SSH has a round trip of 50 ms, and each command logs
+ * in (1.1 s). `docker save` reads all layers, and alone takes 9 s for an image of 1 GB, whose size
+ * `--mib` sets.
+ *
+ * For `edit_to_served`, a visitor at each router asks 20 times per second. `edit_to_live` ends 2 s
+ * later, because the old containers stay for the assets of pages that they have sent. `edit_lines`
+ * counts the lines that an edit prints without a terminal.
+ *
+ * By timestamps added for one round, the command starts in 0.5 s and builds in 0.5 s, and the
+ * containers start in 1.3 s. The push takes 0.2 s, or 1.7 s through `docker save`, because Docker
+ * has no way to export one layer.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

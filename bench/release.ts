@@ -1,6 +1,13 @@
 /**
  * What a bad release costs: five are deployed to three managers, under steady requests from several addresses.
  * Three must fail no request. The cluster must undo the other two after their client has been killed.
+ *
+ * The Compose file has no checks, and four addresses send 120 requests per second.
+ * `failed_requests` covers a crash at the start, an answer of 500 to every request, and a missing
+ * image. `undone_s` is the longer time for an answer of 500 on one path and for a worker that
+ * crashes after 8 s. It begins when the first bad container starts, at which moment the client is
+ * killed, and ends when only good containers run. All visitors use that path, and `outage_s` lasts
+ * from their first to their last failed request.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

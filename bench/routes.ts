@@ -2,6 +2,12 @@
  * Routes on three managers, with real Caddy and clients on a fourth host: throughput against a Caddy that
  * is configured by hand, failed requests during changes, many routes at once, and the loss of a host with and
  * without a floating address.
+ *
+ * The routers are Caddy 2.11.2. Clients send POST over HTTP/2, on new connections, on one kept
+ * connection and on a pool. Like browsers, they repeat a request only if HTTP/2 refuses it unread,
+ * or an idle pooled connection closes just then; that happened 40 times in the published run. For
+ * the floating address, each host is switched off, and separately cut off from its peers. That time
+ * ends with the start of the last request that fails or takes over a second.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,9 @@
 /**
  * Scheduling speed with the cluster sizes of SwarmKit's scheduler benchmark: from the start of the
  * scheduler to the last assignment committed in the store, with an in-memory log as in SwarmKit's.
+ *
+ * To be faster, arrays could replace maps, whose lookups take 16 %. Garbage collection takes over
+ * 10 %.
  */
 import { runLoops } from "../manager/leader/loops/control-loop.js";
 import { Scheduler } from "../manager/scheduling/scheduler.js";

@@ -1,4 +1,12 @@
-/** Time from the start of a `skepd` without a cluster to its first answer, in turns with Node.js alone. */
+/**
+ * Time from the start of a `skepd` without a cluster to its first answer, in turns with Node.js
+ * alone.
+ *
+ * There are 15 rounds. Measured once: compiling the bundle takes a third of the time, and loading
+ * fastify and its routes a fifth. Stored bytecode would save the compiling, but needs a loader of
+ * its own. Checking the kernel's features takes 10 ms, and a manager needs 50 ms per 16 MiB to read
+ * its log.
+ */
 import { execFileSync } from "node:child_process";
 
 import { BenchCluster, START_LIMIT_MS } from "./bench-cluster.js";

@@ -2,6 +2,9 @@
  * Ten minutes under load without a lost host: two busy loops next to two laboratories, whose leaders
  * are paused for two seconds every half minute. Every two minutes their networks get another fault.
  * No node may be marked down and no task replaced.
+ *
+ * The faults include packet loss and one-way cuts. The tuned Docker Swarm and Nomad's short
+ * heartbeats are not put to this test.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

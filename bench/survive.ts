@@ -2,6 +2,17 @@
  * The shop with its replicated PostgreSQL takes orders while each host in turn is switched off. The peer
  * is the same shop without Skep's verdict, so that Patroni waits for the primary's lease to expire.
  * At the end all hosts are destroyed.
+ *
+ * The shop runs on three managers. A client places ten numbered orders per second over HTTPS, each
+ * on a new connection, and repeats none. It tries the next host's address after 250 ms of silence.
+ * A gap is the longest time without an acknowledgement, also during a host's return. The worst case
+ * is the host with both the primary and the leader, and the peer (`DB_FAST_FAILOVER=false`) gets
+ * only that case. Memory and CPU time are those of the host that uses the most during 30 s of
+ * orders.
+ *
+ * The WAL archive is on throughout, in MinIO. The published figure is from a run in which the hosts
+ * lost their disks 28 s after a segment of the WAL was closed. The time to resume runs from `skep
+ * swarm restore`, with the shop's images from the repository.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,17 @@
 /**
  * How soon a person learns of a problem, and whether its remedy works. Each kind of problem is caused on
  * three small managers, while visitors use a healthy service beside it.
+ *
+ * The managers have 1 GiB each, and the healthy service gets 40 requests per second. `noticed_s`
+ * lasts from the condition, such as the first crash or the start of the leak, until a webhook has
+ * the notification. The benchmark then runs the commands of its remedy in a shell. It also does
+ * what the remedy leaves to a person, such as starting a host or deleting the files that `du` has
+ * listed. For a reboot it takes the steps of the guide, because these hosts have no SSH.
+ *
+ * `not_notified_once`, `not_closed` and `other_problems` count the problems that were missed or
+ * repeated, that failed to close, and that were not meant to open. `elections` and
+ * `failed_requests` cover a service that leaks on all three managers, under 120 requests per
+ * second.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -2,6 +2,14 @@
  * Duration of a rolling update to another image: thirty replicas on three hosts, parallelism ten,
  * monitor period one second. Skep and Docker Swarm alternate on the same engines, timed by the
  * engines' events, and with the raw limit. Nomad follows them.
+ *
+ * The raw limit gives the engines the same containers directly, as many at a time. Nomad's jobs are
+ * spread over the hosts, and its update continues as soon as a task runs, as in the others. In runs
+ * other than the published one, Skep took 0.8 to 1.0 times as long as Docker Swarm.
+ *
+ * Stopping and starting containers occupies both cores, so overlapping more steps would gain
+ * nothing. A task could inherit its predecessor's network namespace, as in a Kubernetes pod. But
+ * `docker inspect` would then show no networks, which breaks programs that find tasks that way.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,12 @@
-/** Services created and updated on three managers: Skep, Docker Swarm and Nomad, one after the other on the same hosts. */
+/**
+ * Services created and updated on three managers: Skep, Docker Swarm and Nomad, one after the other
+ * on the same hosts.
+ *
+ * 64 writers run on the leader's host. Each creates a service or job without replicas, reads it and
+ * updates it.
+ *
+ * To be faster, another thread on a free core could parse and validate requests.
+ */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

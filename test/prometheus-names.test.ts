@@ -50,6 +50,8 @@ test("every metric of the dashboard is served", () => {
 });
 
 test("the documentation says what to do about each alert", () => {
-  const described = read("../docs/guides/troubleshooting.md").matchAll(/^\*\*(Skep\w+)\*\* /gm);
+  const described = read("../docs/reference/monitoring-details.md").matchAll(
+    /^\*\*(Skep\w+)\*\* /gm,
+  );
   expect([...described].map(([, name]) => name)).toEqual(alerts.map(({ alert }) => alert));
 });

@@ -1,6 +1,14 @@
 /**
  * A routed service whose tasks each serve four requests at a time gets ten times its load at once. It scales by
  * its requests in flight, up and down again. The limit is the same service, scaled by hand at that moment.
+ *
+ * Three routers serve 2 to 12 replicas, whose target is two requests in flight. A request takes 100
+ * ms. POST requests arrive at random times over HTTP/2, first 20 per second and then 200, and a
+ * client does not wait for one answer before it sends the next request. By hand, `service scale`
+ * sets 12 replicas.
+ *
+ * The published rounds took 12, 9 and 11 s, and the first increase of the replicas came within 2.5
+ * s. The third round added two more after 16 s.
  */
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";

@@ -2,6 +2,13 @@
  * One run of a cluster as people use it: a stack for each node, each with an overlay network and a route,
  * and every tenth with a published port. Then single changes, single lost hosts, and the loss of the leader.
  * All is in one network namespace, whose firewall drops the probes to a lost host.
+ *
+ * A stack has three services with 20 tasks in all, and three nodes are routers. The agents'
+ * processes join one after the other, to avoid their pauses. A lost host is a suspended process.
+ *
+ * The data sent grows faster than the stacks because of published ports and routers, whose shares
+ * were not measured. Sending to the agents takes 18 % of the leader's time, and reading their
+ * messages 8 %. The ingress network could leave out most nodes.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 

@@ -1,4 +1,10 @@
-/** Figures of `bench routes`: the 95th percentile with one of three tasks ten times slower, at several loads. */
+/**
+ * Figures of `bench routes`: the 95th percentile with one of three tasks ten times slower, at
+ * several loads.
+ *
+ * That task takes 200 ms instead of 20 ms. 1, 4, 16 and 64 clients send one request after the other
+ * for 30 s, which includes the time until the router avoids the task.
+ */
 import { createApp } from "../../test/routes/routed-app.js";
 import type { Figure, Progress } from "../report.js";
 

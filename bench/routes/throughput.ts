@@ -1,6 +1,16 @@
 /**
  * Figures of `bench routes`: the requests per second and the CPU time of a router, against a Caddy that is
  * configured by hand. The machine's speed changes within seconds, so both get many short turns.
+ *
+ * They take 60 turns of a second each, with minimal requests over HTTP/1.1, and each goes first
+ * equally often. Clients, routers and tasks share the cores, so single turns vary widely. The
+ * published ratio is that of the two medians; the median of the ratios of the pairs was 0.85.
+ * `routes-throughput` runs only this part.
+ *
+ * The router needs 1.3 times the other Caddy's CPU time. In its profile on a busy machine, the log
+ * that counts requests takes 10 %, the check for a coming reload 6 %, and the lookup of tasks 1 %.
+ * Requests over HTTP/2 skip that check. Without the log and the check, the router needs 0.94 times
+ * the other's CPU time.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,12 @@
-/** What a standby costs, against the same applications with plain volumes on the same host. */
+/**
+ * What a standby costs, against the same applications with plain volumes on the same host.
+ *
+ * For `commit_rate`, one client commits one row after the other, so the rate shows the time of a
+ * commit. The two kinds of volumes take turns. The hosts' disks are files, which slows down the
+ * plain volume too, so a fast disk can give a lower ratio. Faster commits need fewer flushes of the
+ * disk, which no tried option of btrfs gives. The idle CPU time is that of all processes of a host
+ * during 20 s, without the kernel's own threads.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { SECOND_MS } from "../../shared/core/time.js";

@@ -1,4 +1,11 @@
-/** Cuts the power of the primary, of the standby or of both, while visitors place orders. */
+/**
+ * Cuts the power of the primary, of the standby or of both, while visitors place orders.
+ *
+ * A cut also drops what the host has not synced. Of four cuts, two hit the primary, one the
+ * standby, and one both, after which the standby boots first. After each cut, the databases check
+ * themselves, and each row of an upload must have its whole file. The missing writes last from the
+ * sending of the first lost order to the acknowledgement of the last.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { systemClock } from "../../shared/ports/system-clock.js";

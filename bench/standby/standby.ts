@@ -2,6 +2,10 @@
  * Three applications keep their data in volumes with a standby: in MariaDB, in SQLite and as uploads. Their
  * costs are compared with plain volumes. Then visitors place orders while hosts lose their power, and
  * during planned switches.
+ *
+ * Three managers have all images. Each application gets ten orders per second from a client like
+ * that of `survive`; an upload is a file with a row in MariaDB. Hosts, applications and visitors
+ * keep two cores busy. A run has 20 cuts and switches 5 GiB, which `--cuts` and `--mib` shorten.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,13 @@
-/** `skep volume move` switches large volumes to their standby and back, while visitors place orders. */
+/**
+ * `skep volume move` switches large volumes to their standby and back, while visitors place orders.
+ *
+ * `switch_s` lasts from the start of the command until it has returned and each application has
+ * taken an order. That includes the start of the applications, and the removal of the former
+ * copies.
+ *
+ * By timestamps added for one run, the engine's stop and the applications' start take over half of
+ * the time. One order for all clones and one for all removals could save at most a sixth.
+ */
 import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import { assert } from "../../shared/errors/assert.js";

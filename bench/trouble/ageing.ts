@@ -2,6 +2,9 @@
  * The troubles that take hours or months. They have a cluster of one host, whose `skepd` is started
  * with a wall clock that runs behind, as under faketime. Each trouble moves that clock towards the
  * present, and never beyond it, because TLS checks certificates by the machine's clock.
+ *
+ * The times of a growing disk, an overdue backup and an expiring root begin with the clock's last
+ * move.
  */
 import { renameSync } from "node:fs";
 

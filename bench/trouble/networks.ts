@@ -1,6 +1,10 @@
 /**
  * The troubles of encryption. None needs a kernel with ESP. `network.blocked` is left out, because only
  * hosts with ESP have encrypted packets that a firewall could drop.
+ *
+ * `node.encryption` is caused only on a kernel without ESP, in the cluster of `ageing.ts`, and ends
+ * when the encryption is switched off. `network.exposed` ends when the hosts' addresses are trusted
+ * again.
  */
 import { AGEING_HOST } from "./ageing.js";
 import type { Site } from "./site.js";

@@ -1,4 +1,10 @@
-/** The troubles of volumes with a standby. Each has a service, a network and a volume of one name. */
+/**
+ * The troubles of volumes with a standby. Each has a service, a network and a volume of one name.
+ *
+ * A late standby counts from the time at which it exceeds its `max_age`, and a missing one from the
+ * end of the six minutes that it may be missing. A missing standby and a failed conversion are
+ * caused in the cluster of `ageing.ts`.
+ */
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { ClusterVolume } from "../../shared/docker-api/volume.js";
 import { assert } from "../../shared/errors/assert.js";

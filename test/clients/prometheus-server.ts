@@ -1,5 +1,5 @@
 /**
- * Debian's Prometheus, which scrapes `skepd` as docs/guides/logs-and-metrics.md says and evaluates its alerts.
+ * Debian's Prometheus, which scrapes `skepd` as docs/guides/monitoring.md says and evaluates its alerts.
  * They fire as soon as their condition holds: the test does not wait for minutes.
  */
 import { type ChildProcess, spawn } from "node:child_process";

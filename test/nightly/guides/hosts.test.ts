@@ -35,7 +35,7 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
     });
 
     test("logs reach the journal and a syslog server, and metrics their port", async () => {
-      const page = new Page("guides/logs-and-metrics.md");
+      const page = new Page("reference/monitoring-details.md");
       const onHost = (script: string) => reader.hosts.on("host1", script);
       expect(await run(page.next())).toMatch(/clock\.\d.*@host\d +\| \w{3} /);
       const [toJournal = "", reading = ""] = page.next().split("\n");
@@ -47,11 +47,13 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
       await run(page.next());
       const receive = `require("dgram").createSocket("udp4", (line) => { console.log(String(line)); process.exit() }).bind(514)`;
       expect(await onHost(`timeout 30 ${process.execPath} -e '${receive}'`)).toContain("clock");
-      await onHost(page.next());
-      const scraping = page.next();
-      page.expectFinished();
+
+      const guide = new Page("guides/monitoring.md");
+      guide.next(); // the dashboard
+      await onHost(guide.next());
+      const scraping = guide.next();
       await eventuallyPasses(async () => {
-        const atAddress = scraping.replace("host1", "192.0.2.1");
+        const atAddress = scraping.replaceAll("host1", "192.0.2.1");
         expect(await onHost(atAddress)).toMatch(/^skep_ready 1$[^]*^ready$/m);
       });
     });

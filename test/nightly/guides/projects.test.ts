@@ -98,10 +98,11 @@ describeIf("the guides about deployments", obstacle, () => {
     });
 
     test("a trusted load balancer gets the page instead of a redirect", async () => {
-      const page = new Page("guides/load-balancer.md", { "192.168.77.4": "192.0.2.254" });
-      const [route, trust, request] = [page.next(), page.next(), page.next()];
-      page.expectFinished();
-      await run(route);
+      const page = new Page("guides/address.md", { "192.168.77.4": "192.0.2.254" });
+      const [health, trust] = [page.next(), page.next()];
+      const request = new Page("reference/address-details.md").next();
+      await run("skep service create --name web --replicas 3 --route shop.test:80 nginx:alpine");
+      await run(health);
       expect(await run(request)).toContain(" 308 ");
       await run(trust);
       expect(await run(request)).toContain(" 200 ");
