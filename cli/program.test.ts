@@ -5,6 +5,7 @@ import { dockerSwarm } from "../test/samples/docker-swarm.js";
 import { ErrorResponse, FakeDaemon } from "../test/setup/fake-daemon.js";
 import { runSkep, type SkepOptions, type SkepRun } from "../test/setup/run-skep.js";
 import { SleepingClock } from "../test/setup/sleeping-clock.js";
+import { RESTORING_COMMANDS } from "./help/restoring.js";
 
 let daemon: FakeDaemon;
 beforeAll(async () => {
@@ -35,13 +36,26 @@ describe("help", () => {
     const { status, stdout } = await skep(line);
     expect(status).toBe(0);
     expect(stdout).toMatch(/^Usage: {2}skep \[OPTIONS\] COMMAND\n/);
-    const firstScreen = stdout.split("\n").slice(0, 24).join("\n");
-    expect(firstScreen).toMatch(
-      /\n {2}skep cluster up [^]*\nCommands:\n {2}deploy +Build[^]*rollback/,
-    );
+    expect(stdout).toMatch(/\nCommands:\n Set up\n {2}cluster up [^]*\n {2}deploy +Build/);
     expect(stdout).toMatch(/Management Commands:\n[^]*\n Hosts\n {2}cluster +Set up/);
     expect(stdout).toMatch(/-H, --host string/);
   });
+
+  test("a terminal gets only the commands that a site needs, and the way to the others", async () => {
+    const { stdout } = await skep("--help", { columns: 80 });
+    expect(stdout).toMatch(/\n {2}backup restore +Get[^]*Run 'skep help all' for the other/);
+    expect(stdout).not.toContain("Management Commands");
+    expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
+    expect(await skep("help all", { columns: 80 })).toEqual(await skep("--help"));
+  });
+
+  test.each(RESTORING_COMMANDS)(
+    "$command says which command restores what",
+    async ({ command }) => {
+      const { stdout } = await skep(`${command} --help`);
+      expect(stdout).toMatch(/`skep docs restore`\):\n {2}skep backup restore +a volume/);
+    },
+  );
 
   test.each(["service", "service --help", "service -h", "help service"])(
     "skep %s lists its verbs",

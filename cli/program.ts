@@ -128,8 +128,12 @@ async function dispatch(
     return;
   }
   const [name, ...rest] = line.args[0] === "help" ? [...line.args.slice(1), "--help"] : line.args;
-  if (name === undefined || name === "--help" || line.help) {
-    program.stdout.write(programHelp(COMMAND_TREE, GLOBAL_FLAGS, program.stdout.columns));
+  const asksForAll = line.args[0] === "help" && name === "all";
+  if (name === undefined || name === "--help" || line.help || asksForAll) {
+    const { columns: width, isTerminal } = program.stdout;
+    // Scripts and the man page read all commands from a pipe.
+    const length = isTerminal && !asksForAll ? "short" : "full";
+    program.stdout.write(programHelp(COMMAND_TREE, GLOBAL_FLAGS, { length, width }));
     return;
   }
   if (name === COMPLETE_COMMAND) {

@@ -14,7 +14,7 @@ import { checkCall } from "./setup/command-lines.js";
 const AREAS = ["cli", "dashboard", "deploy", "manager", "node", "shared", "worker"];
 
 /** `cli/help/help.test.ts` checks the examples of the help. Scripts have `skep` also as a user and a package. */
-const EXEMPT = /\.test\.ts$|^cli\/help\/(examples\/|first-page|pages)|-scripts\.ts$/;
+const EXEMPT = /\.test\.ts$|^cli\/help\/(examples\/|first-page|pages|restoring)|-scripts\.ts$/;
 
 /** The beginnings of what follows the word `skep` where it is no command. */
 const OTHER_WORDS = [

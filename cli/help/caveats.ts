@@ -45,12 +45,12 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   restart:
     "It does not apply edits of the Compose file (see `skep deploy`), and files outside of volumes do not outlast it.",
   rollback:
-    "It restores no data, undoes no migration, and does not change your files, so the next deployment applies them again.",
+    "Without --restore-data, it restores no data and undoes no migration. It does not change your files, so the next deployment applies them again.",
   "route maintenance on":
     "It stops no task, so workers, jobs and clients of published ports can still write to your data.",
   scale: "The number does not outlast the next deployment if the Compose file sets replicas.",
   "secret rotate":
-    "It does not change a password that a database has stored, unless the database applies the secret itself, as the recipe of `skep add postgres` does.",
+    "It does not change a password that a database has stored, unless the database applies the secret itself, as Skep's PostgreSQL does.",
   "service rm":
     "It removes no named volume, but a volume that no service uses gets no more backups.",
   "service rollback": "It restores no data, and undoes no migration.",
@@ -67,13 +67,13 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   "swarm join-token": "Rotating a token removes no node that has already joined with it.",
   "swarm leave":
     "It does not drain the node first, and does not take it off the list of nodes (see `skep cluster remove HOST`).",
-  "swarm restore": "It does not restore the content of volumes (see `skep backup restore VOLUME`).",
+  "swarm restore": "It does not restore the content of volumes.",
   "volume backup":
     "It does not stop the volume's tasks, so the file of a running database can be inconsistent.",
   "volume convert":
     "It does not remove the directory, and the services stay stopped for as long as the copy takes.",
   "volume restore":
-    "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository (see `skep backup restore VOLUME`).",
+    "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository.",
   "volume rm":
     "It takes no backup first, and does not remove the volume's existing backups. The removal of the current copy also removes its standby.",
   ...Object.fromEntries(CLI_FEATURES.flatMap(({ caveats = {} }) => Object.entries(caveats))),

@@ -1,4 +1,4 @@
-/** The order of `skep --help`: how to start, the commands of every day, and the others by subject. */
+/** The order of `skep --help`: how to start, what a site needs, and the other commands by subject. */
 import type { Example } from "../command.js";
 import { CLI_FEATURES } from "../features/features.js";
 
@@ -7,26 +7,58 @@ export const GET_STARTED: readonly Example[] = [
   ["Deploy the compose.yaml of this directory", "skep deploy"],
 ];
 
-export const EVERY_DAY = [
-  "deploy",
-  "status",
-  "ps",
-  "logs",
-  "exec",
-  "run",
-  "restart",
-  "scale",
-  "history",
-  "rollback",
-];
+/**
+ * The commands that a site needs, in the order of its life. The purposes are written here, because
+ * loading the commands for their summaries would slow the help down.
+ */
+export const SITE_COMMANDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  "Set up": {
+    "cluster up": "Install Skep on hosts over SSH, and make a cluster of them",
+    add: "Add a PostgreSQL that survives the loss of a host",
+    "secret create": "Store a password or a key",
+    "backup setup": "Choose the place of the backups",
+    "webhook create": "Get a message when something fails",
+  },
+  Deploy: {
+    deploy: "Build and deploy the Compose project of this directory",
+    history: "List the releases",
+    rollback: "Return to an earlier release",
+    scale: "Set the number of replicas",
+    restart: "Restart services",
+    "secret rotate": "Change a password or a key",
+  },
+  "Look inside": {
+    status: "Show the problems, with their causes and remedies",
+    ps: "List the tasks and their hosts",
+    logs: "Show the logs",
+    exec: "Run a command in a running container",
+    run: "Run a command once, in a new container",
+    "route ls": "List the HTTPS addresses and their certificates",
+    dashboard: "Open the dashboard in a browser",
+  },
+  "Keep the data": {
+    "volume ls": "List the volumes, their hosts and their standbys",
+    "backup ls": "List the backups",
+    "backup restore": "Get data back from a backup",
+  },
+  "Maintain the hosts": {
+    drill: "Show what happens if a host is lost, or try it out",
+    "cluster reboot": "Drain and reboot the hosts, one after the other",
+    "cluster add": "Add hosts",
+    "cluster remove": "Remove hosts",
+    "cluster upgrade": "Install this release of Skep on the hosts",
+    "node ls": "List the hosts",
+  },
+};
 
+/** The other commands and all groups. */
 const CORE_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   "Services and stacks": ["service", "stack", "task", "secret", "config", "cp", "port-forward"],
-  Hosts: ["cluster", "node", "drill", "swarm"],
-  Data: ["add", "volume", "backup"],
+  Hosts: ["cluster", "node", "swarm"],
+  Data: ["volume", "backup"],
   "Addresses and networks": ["route", "router", "network"],
   Images: ["image", "registry"],
-  Monitoring: ["problem", "dashboard", "top", "events", "operation", "webhook", "audit", "info"],
+  Monitoring: ["problem", "top", "events", "operation", "webhook", "audit", "info"],
   Access: ["context", "client-cert", "system"],
   "Docker Swarm": ["import", "export"],
   "This program": ["docs", "completion", "version"],

@@ -4,11 +4,18 @@ import { allCommands, checkCall, skepCallsIn } from "../../test/setup/command-li
 import { COMMAND_TREE } from "../command-tree.js";
 import { CAVEATS } from "./caveats.js";
 import { EXAMPLES, examplesOf } from "./examples.js";
-import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
+import { GET_STARTED, SITE_COMMANDS, SUBJECTS } from "./first-page.js";
 import { FOREIGN_COMMANDS } from "./suggestions.js";
 
-test("the first page lists each command once", () => {
-  const listed = [...EVERY_DAY, ...Object.values(SUBJECTS).flat()];
+const FOR_SITE = Object.values(SITE_COMMANDS).flatMap((purposes) => Object.keys(purposes));
+
+test.each(FOR_SITE)("the first page names %s, which is a command", async (name) => {
+  expect((await allCommands()).map(([path]) => path)).toContain(`skep ${name}`);
+});
+
+test("the full help lists each group, and each command outside of groups, once", () => {
+  const outsideGroups = FOR_SITE.filter((name) => !name.includes(" "));
+  const listed = [...outsideGroups, ...Object.values(SUBJECTS).flat()];
   expect(listed.toSorted()).toEqual(COMMAND_TREE.map(({ name }) => name).toSorted());
 });
 

@@ -4,7 +4,8 @@ import type { Flag, FlagSet } from "../flags/flag.js";
 import { wrap, wrapMessage } from "../output/wrap.js";
 import { caveatOf } from "./caveats.js";
 import { examplesOf } from "./examples.js";
-import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
+import { GET_STARTED, SITE_COMMANDS, SUBJECTS } from "./first-page.js";
+import { restoreChoices } from "./restoring.js";
 
 /** The width without a terminal, and the maximum in one: longer lines are hard to read. */
 const WIDTH_MAX = 80;
@@ -18,6 +19,7 @@ export function commandHelp(commandPath: string, command: Command, width: number
     `Usage:  ${commandPath}${command.synopsis === "" ? "" : ` ${command.synopsis}`}`,
     command.summary,
     wrapMessage(caveatOf(commandPath) ?? "", WIDTH_MAX).join("\n"),
+    restoreChoices(commandPath),
     exampleList("Examples", examplesOf(commandPath)),
     names.length > 1 ? `Aliases:\n  ${names.join(", ")}` : "",
     Object.keys(command.flags).length > 0 ? `Options:\n${flagList(command.flags, width)}` : "",
@@ -39,27 +41,46 @@ export function nounHelp(commandPath: string, summary: string, commands: readonl
   ]);
 }
 
-/** Programs find the commands under Docker's two headings, so the subjects are no headings. */
+/**
+ * Programs find the commands under Docker's two headings, so the subjects are no headings.
+ * The `short` page has only the commands that a site needs.
+ */
 export function programHelp(
-  entries: readonly Entry[],
+  commands: readonly Entry[],
   globalFlags: FlagSet,
-  width: number,
+  { length, width }: { readonly length: "short" | "full"; readonly width: number },
 ): string {
-  const listOf = (names: readonly string[]): string =>
-    entryList(
-      names.flatMap((name) => entries.filter((entry) => entry.name === name)),
-      widestName(entries),
-    );
-  const subjects = Object.entries(SUBJECTS).map(([title, names]) => ` ${title}\n${listOf(names)}`);
+  const forSite = Object.entries(SITE_COMMANDS).map(([title, purposes]) => ({
+    title,
+    entries: Object.entries(purposes).map(([name, summary]) => ({ name, summary })),
+  }));
+  const bySubject = Object.entries(SUBJECTS).map(([title, names]) => ({
+    title,
+    entries: names.flatMap((name) => commands.filter((entry) => entry.name === name)),
+  }));
+  const isShort = length === "short";
   return sections([
     "Usage:  skep [OPTIONS] COMMAND",
     "Run Compose projects and services on a cluster of hosts",
     exampleList("Get Started", GET_STARTED),
-    `Commands:\n${listOf(EVERY_DAY)}`,
-    `Management Commands:\n${subjects.join("\n\n")}`,
-    `Global Options:\n${flagList(globalFlags, width)}`,
-    "Run 'skep COMMAND --help' for the options of a command, and for examples.\nRun 'skep docs' for the manual.",
+    `Commands:\n${subjectList(forSite)}`,
+    isShort ? "" : `Management Commands:\n${subjectList(bySubject)}`,
+    isShort ? "" : `Global Options:\n${flagList(globalFlags, width)}`,
+    [
+      ...(isShort ? ["Run 'skep help all' for the other commands and the global options."] : []),
+      "Run 'skep COMMAND --help' for the options of a command, and for examples.",
+      "Run 'skep docs' for the manual, or 'skep docs WORDS' to search it.",
+    ].join("\n"),
   ]);
+}
+
+function subjectList(
+  subjects: readonly { readonly title: string; readonly entries: readonly Entry[] }[],
+): string {
+  const nameWidth = widestName(subjects.flatMap(({ entries }) => entries));
+  return subjects
+    .map(({ entries, title }) => ` ${title}\n${entryList(entries, nameWidth)}`)
+    .join("\n\n");
 }
 
 function exampleList(heading: string, examples: readonly Example[]): string {

@@ -31,6 +31,7 @@ export const CITED_TOPICS = [
   "production",
   "production the-address",
   "reboot work-on-one-host",
+  "restore",
   "root-certificate",
   "routes headers-with-underscores",
   "routes when-a-host-is-lost",

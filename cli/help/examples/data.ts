@@ -18,7 +18,7 @@ export const DATA_EXAMPLES = [
     "skep backup restore --at 2026-01-31T10:00:00 shop_data",
   ],
   [
-    "Archive the database of `skep add postgres` continuously",
+    "Keep a WAL archive of Skep's PostgreSQL",
     "skep backup archive --password-file password --env-file s3.env shop_db-member s3:https://s3.example.com/shop-archive",
   ],
   [

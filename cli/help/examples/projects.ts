@@ -6,7 +6,7 @@ export const PROJECT_EXAMPLES = [
     "Deploy a second copy with its own settings",
     "skep deploy -p shop-staging --env-file staging.env",
   ],
-  ["Also wait until the cluster has watched the release", "skep deploy --watch"],
+  ["Also wait for the end of the watch period", "skep deploy --watch"],
   ["Keep a release that fails, to look at it", "skep deploy --rollback=false"],
   ["List the tasks of the project, with their hosts", "skep ps"],
   ["Include the ended tasks of one service", "skep ps --all web"],
