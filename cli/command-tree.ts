@@ -84,7 +84,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "docs",
-    summary: "Show a page of the manual, or list the pages",
+    summary: "Show a page of the manual, search it, or list the pages",
     load: async () => (await import("./commands/docs.js")).docsCommand,
   },
   {

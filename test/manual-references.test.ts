@@ -33,26 +33,12 @@ const SHIPPED_TEXTS = [...Object.keys(FILES.texts), ...filesIn(INSTALLED_ON_HOST
   .map((path) => ({ path, text: read(path) }));
 
 test.each(CITED_TOPICS)("messages can cite %s", (cited) => {
-  const { page, section } = findTopic(MANUAL, [cited]);
   // The dashboard finds a section only by its exact name.
-  expect([page.topic, section?.name].join(" ").trim()).toBe(cited);
-});
-
-test.each([
-  ["high availability", "availability"],
-  ["zero downtime", "updates"],
-  ["failover", "failures"],
-  ["self healing", "failures"],
-  ["load balancing", "routes"],
-])("a search for %s suggests the page %s", (phrase, topic) => {
-  expect(() => findTopic(MANUAL, phrase.split(" "))).toThrow(
-    new RegExp(`no page "${phrase}", but these come close:\n(.*\n)?  skep docs ${topic} `),
-  );
+  expect(placeShownBy(cited)).toBe(cited);
 });
 
 test("words of a page's title show the page, although the first word is its topic", () => {
-  const { page, section } = findTopic(MANUAL, ["disaster", "recovery"]);
-  expect({ topic: page.topic, section }).toEqual({ topic: "disaster", section: undefined });
+  expect(placeShownBy("disaster recovery")).toBe("disaster");
 });
 
 test("no message, and no file that users get, names a path in docs/", () => {
@@ -70,8 +56,7 @@ test("each `skep docs TOPIC` in a help text, a page or a file that users get sho
     (text.match(DOCS_CALL) ?? []).map((args) => ({ path, args })),
   );
   expect(calls).toContainEqual({ path: "deploy/config/skepd.yaml", args: "remote-access" });
-  for (const { args, path } of calls)
-    expect(() => findTopic(MANUAL, [args]), `${path}: skep docs ${args}`).not.toThrow();
+  expect(calls.filter(({ args }) => placeShownBy(args) === undefined)).toEqual([]);
 });
 
 test("every page can be shown: its links lead to pages, and its prose fits 80 columns", () => {
@@ -102,6 +87,12 @@ test("every picture of a page is in the package, with its media type", () => {
   }
   expect(types.size).toBe(2);
 });
+
+/** @returns the topic and the section that `skep docs` shows, if it shows a page */
+function placeShownBy(args: string): string | undefined {
+  const found = findTopic(MANUAL, [args]);
+  return found && [found.page.topic, found.section?.name].join(" ").trim();
+}
 
 function localLinksIn(blocks: readonly { readonly raw: string }[]): number {
   const markdown = blocks.map(({ raw }) => raw).join("");

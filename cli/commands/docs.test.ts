@@ -62,7 +62,7 @@ function skep(line: string, options: Partial<SkepOptions> = {}): Promise<SkepRun
 
 test("without a topic, the pages are listed in the order of the contents", async () => {
   expect((await skep("docs")).stdout).toBe(`\
-Run 'skep docs TOPIC [SECTION]' to read one of these pages.
+Run 'skep docs TOPIC [SECTION]' to read a page, or 'skep docs WORDS' to search.
 
 Tutorials:
   shop              A shop
@@ -161,7 +161,11 @@ test.each([
     'several pages are called "backups":\n  skep docs concepts/backups  How backups work\n  skep docs guides/backups    Back up volumes',
   ],
   ["shpo", 'the manual has no page "shpo", but these come close:\n  skep docs shop  A shop'],
-  ["dns", 'the manual has no page "dns", but these come close:\n  skep docs routes dns'],
+  [
+    "guides/loading",
+    'the manual has no page "guides/loading", but these come close:\n  skep docs routes  Routes',
+  ],
+  ["purple cows", `the manual has nothing about "purple cows" ('skep docs' lists the pages)`],
   ["constructor", `the manual has no page "constructor" ('skep docs' lists the pages)`],
   [
     "routes lost",
@@ -176,6 +180,30 @@ test.each([
   ["--export manual shop", "--export writes all pages, and takes no topic"],
 ])("skep docs %s fails", async (args, message) => {
   expect(await skep(`docs ${args}`)).toEqual({ status: 1, stdout: "", stderr: `${message}\n` });
+});
+
+describe("a search", () => {
+  test("shows the command for the section, the title of the page, and the line that matches", async () => {
+    expect(await skep("docs which certificates are valid?")).toEqual({
+      status: 0,
+      stderr: "",
+      stdout: `\
+skep docs routes lost-certificates
+    Routes
+    ready: The certificate is valid, and each router has loaded it.
+`,
+    });
+  });
+
+  test("cuts a long line around the word", async () => {
+    const { stdout } = await skep("docs loaded", { columns: 40 });
+    expect(stdout).toContain("\n    … and each router has loaded it.\n");
+  });
+
+  test("may begin with the name of a page, and ranks a guide before a design page", async () => {
+    const { stdout } = await skep("docs routes restore");
+    expect(stdout).toMatch(/skep docs guides\/backups[^]*skep docs design\/routes/);
+  });
 });
 
 test.each([

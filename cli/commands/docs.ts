@@ -3,12 +3,14 @@ import { fileURLToPath } from "node:url";
 
 import type { ManualFiles } from "../../shared/docker-api/manual-files.js";
 import { Manual } from "../../shared/manual/manual.js";
+import { ManualSearch } from "../../shared/manual/search.js";
 import { parseBlocks } from "../../shared/manual/sections.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import { exportManual } from "../docs/export-manual.js";
 import { findTopic, sectionsOfPage } from "../docs/find-topic.js";
 import { listPages } from "../docs/list-pages.js";
+import { listResults } from "../docs/list-results.js";
 import { type Appearance, PageRenderer } from "../docs/page-renderer.js";
 import { showPaged } from "../docs/pager.js";
 import { UsageError } from "../errors.js";
@@ -23,8 +25,8 @@ const WIDTH_MIN = 40;
 
 export const docsCommand = defineCommand({
   name: "docs",
-  summary: "Show a page of the manual, or list the pages",
-  synopsis: "[OPTIONS] [TOPIC [SECTION]]",
+  summary: "Show a page of the manual, search it, or list the pages",
+  synopsis: "[OPTIONS] [TOPIC [SECTION] | WORD...]",
   arguments: ANY_ARGUMENTS,
   completion: { kind: "computed", wordsAfter: nextWords },
   flags: {
@@ -47,11 +49,19 @@ export const docsCommand = defineCommand({
 
 function textOf(manual: Manual, args: readonly string[], appearance: Appearance): string {
   if (args.length === 0) return listPages(manual);
-  const { page, section } = findTopic(manual, args);
+  const found = findTopic(manual, args);
+  if (found === undefined) return search(manual, args.join(" "), appearance);
+  const { page, section } = found;
   // Users redirect a template into a file.
   if (page.kind === "file") return page.text;
   const blocks = section?.blocks ?? parseBlocks(page.text);
   return new PageRenderer(manual, page, appearance).render(blocks);
+}
+
+function search(manual: Manual, query: string, { width }: Appearance): string {
+  const results = new ManualSearch(manual).find(query);
+  if (results.length > 0) return listResults(results, query, width);
+  throw new UsageError(`the manual has nothing about "${query}" ('skep docs' lists the pages)`);
 }
 
 function appearanceOf({ env, stdout }: CommandContext): Appearance {
@@ -66,7 +76,7 @@ function nextWords(args: readonly string[], readText: (path: string) => string):
   const manual = new Manual(readManualFiles(readText));
   const [topic] = args;
   if (topic === undefined) return manual.pages().map((page) => page.topic);
-  const pages = manual.pagesNamed(topic);
+  const pages = manual.placesNamed(topic, "").map(({ page }) => page);
   if (args.length > 1 || pages.length > 1) return [];
   return pages.flatMap(sectionsOfPage).map(({ name }) => name);
 }

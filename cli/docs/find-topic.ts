@@ -1,6 +1,7 @@
-/** Finds the page and the section that the arguments of `skep docs` name, or says what comes close. */
+/** Finds the page and the section that the arguments of `skep docs` name. */
 import { sectionName, shortName } from "../../shared/manual/core/topics.js";
 import type { Manual, Page } from "../../shared/manual/manual.js";
+import { ManualSearch } from "../../shared/manual/search.js";
 import { parseBlocks, type Section, sectionsOf } from "../../shared/manual/sections.js";
 import { nearest } from "../../shared/model/similar-word.js";
 import { UsageError } from "../errors.js";
@@ -14,88 +15,80 @@ export interface FoundTopic {
 }
 
 /**
+ * A single name that occurs nowhere in the manual is a mistake and not a search, so that a script
+ * which asks for a missing page, section or template fails.
  * @param args a topic, and the name of a section or words of its title. `PATH#SECTION` is accepted too,
  *   because the managers of earlier releases name pages in that form.
+ * @returns undefined if the arguments are words to search for
  * @throws UsageError
  */
-export function findTopic(manual: Manual, args: readonly string[]): FoundTopic {
-  const [name = "", ...words] = args
-    .join(" ")
-    .trim()
-    .split(/[\s#]+/);
-  const phrase = [name, ...words].join(" ");
-  const page = findPage(manual, name, phrase);
-  const wanted = sectionName(words.join(" "));
+export function findTopic(manual: Manual, args: readonly string[]): FoundTopic | undefined {
+  const phrase = args.join(" ").trim();
+  const [name = "", ...words] = phrase.split(/[\s#]+/);
+  const asked = sectionName(words.join(" "));
+  const places = manual.placesNamed(name.replace(/\/$/, ""), asked);
+  const [place] = places;
+  if (place === undefined) {
+    if (words.length === 0 && !manual.mentions(name)) throw missingPage(manual, name);
+    return undefined;
+  }
+  if (places.length > 1) {
+    const choices = places.map(({ page }) => pageChoice(page));
+    throw errorWithChoices(`several pages are called "${name}"`, choices);
+  }
+  const { page, section: wanted } = place;
   if (wanted === "") return { page, section: undefined };
+  const section = findSection(page, wanted);
   // In "disaster recovery", the second word is a part of the page's title, and names no section.
-  const isSection = sectionsOfPage(page).some((section) => section.name.includes(wanted));
-  if (!isSection && hasWords(page.title, phrase)) return { page, section: undefined };
-  return { page, section: findSection(page, wanted) };
+  if (section !== undefined || hasWords(page.title, phrase)) return { page, section };
+  if (words.length === 1 && !manual.mentions(words.join(""))) throw missingSection(page, wanted);
+  return undefined;
 }
 
 export function sectionsOfPage(page: Page): Section[] {
   return page.kind === "markdown" ? sectionsOf(parseBlocks(page.text)) : [];
 }
 
-/** @param phrase all arguments, which may be a search such as "high availability" */
-function findPage(manual: Manual, name: string, phrase: string): Page {
-  const named = manual.pagesNamed(name.replace(/\/$/, ""));
-  const [page] = named;
-  if (page !== undefined && named.length === 1) return page;
-  if (page !== undefined)
-    throw errorWithChoices(`several pages are called "${name}"`, named.map(pageChoice));
-  for (const search of [phrase, name]) {
-    const choices = closeChoices(manual, search.toLowerCase());
-    if (choices.length > 0)
-      throw errorWithChoices(`the manual has no page "${search}", but these come close`, choices);
-  }
-  throw new UsageError(`the manual has no page "${name}" ('skep docs' lists the pages)`);
-}
-
-function findSection(page: Page, wanted: string): Section {
+function findSection(page: Page, wanted: string): Section | undefined {
   const sections = sectionsOfPage(page);
-  if (sections.length === 0) throw new UsageError(`the page ${page.topic} has no sections`);
   const exact = sections.find(({ name }) => name === wanted);
   if (exact !== undefined) return exact;
-  const choicesOf = (listed: readonly Section[]): Choice[] =>
-    listed.map((section) => sectionChoice(page, section));
   const containing = sections.filter(({ name }) => name.includes(wanted));
-  const [first] = containing;
-  if (first !== undefined && containing.length === 1) return first;
-  if (first !== undefined)
-    throw errorWithChoices(`several sections match "${wanted}"`, choicesOf(containing));
+  if (containing.length <= 1) return containing[0];
+  const choices = containing.map((section) => sectionChoice(page, section));
+  throw errorWithChoices(`several sections match "${wanted}"`, choices);
+}
+
+/** Suggests the page with a similar name, and the pages that the search finds. */
+function missingPage(manual: Manual, name: string): UsageError {
+  const word = name.replace(/^.*\/|\.md$/g, "").toLowerCase();
+  const pages = manual.pages();
+  const shortNames = pages.flatMap(({ path }) => shortName(path) ?? []);
+  const meant = nearest(word, shortNames);
+  const similar = pages.filter(({ path }) => meant !== undefined && shortName(path) === meant);
+  const found = new ManualSearch(manual).find(word).map(({ page }) => page);
+  const choices = [...new Set([...similar, ...found])].map(pageChoice);
+  const missing = `the manual has no page "${name}"`;
+  if (choices.length === 0) return new UsageError(`${missing} ('skep docs' lists the pages)`);
+  return errorWithChoices(`${missing}, but these come close`, choices);
+}
+
+function missingSection(page: Page, wanted: string): UsageError {
+  const sections = sectionsOfPage(page);
+  if (sections.length === 0) return new UsageError(`the page ${page.topic} has no sections`);
   const missing = `the page ${page.topic} has no section "${wanted}"`;
   const names = sections.map(({ name }) => name);
   const meant = nearest(wanted, names);
-  if (meant === undefined) throw errorWithChoices(`${missing}, but these`, choicesOf(sections));
-  throw new UsageError(`${missing} (did you mean 'skep docs ${page.topic} ${meant}'?)`);
+  if (meant !== undefined)
+    return new UsageError(`${missing} (did you mean 'skep docs ${page.topic} ${meant}'?)`);
+  const choices = sections.map((section) => sectionChoice(page, section));
+  return errorWithChoices(`${missing}, but these`, choices);
 }
 
 interface Choice {
   /** The arguments of `skep docs`. */
   readonly topic: string;
   readonly title: string;
-}
-
-/** Pages with a similar name or with the word in their title, and then sections with the word. */
-function closeChoices(manual: Manual, name: string): Choice[] {
-  const word = sectionName(name.replace(/^.*\/|\.md$/g, ""));
-  if (word === "") return [];
-  const pages = manual.pages();
-  const shortNames = pages
-    .map(({ path }) => shortName(path))
-    .filter((short) => short !== undefined);
-  const meant = nearest(word, shortNames);
-  const closePages = pages.filter(({ path, title }) => {
-    const short = shortName(path) ?? "";
-    return short === meant || hasWords(short, word) || hasWords(title, word);
-  });
-  const closeSections = pages.flatMap((page) =>
-    sectionsOfPage(page)
-      .filter((section) => hasWords(section.name, word))
-      .map((section) => sectionChoice(page, section)),
-  );
-  return [...closePages.map(pageChoice), ...closeSections];
 }
 
 /** The last word may be the beginning of a longer word, so "update" finds "updates". */

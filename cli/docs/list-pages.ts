@@ -20,7 +20,8 @@ export function listPages(manual: Manual): string {
       .map(({ title, topic }) => `  ${topic.padEnd(width)}  ${title}\n`);
     return `${group.heading}:\n${lines.join("")}`;
   });
-  return ["Run 'skep docs TOPIC [SECTION]' to read one of these pages.\n", ...lists].join("\n");
+  const usage = "Run 'skep docs TOPIC [SECTION]' to read a page, or 'skep docs WORDS' to search.\n";
+  return [usage, ...lists].join("\n");
 }
 
 function groupOf({ path }: Page): (typeof GROUPS)[number] | undefined {

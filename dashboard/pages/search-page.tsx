@@ -7,6 +7,7 @@ import { Status } from "../parts/status.js";
 import { Table } from "../parts/table.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { nodeHealth, serviceHealth } from "../state/health.js";
+import { linkToManual } from "../state/route.js";
 
 /** Shorter words would match random ids. */
 const ID_LENGTH_MIN = 6;
@@ -41,6 +42,9 @@ export function SearchPage({ cluster, query }: ClusterProps & { readonly query: 
   return (
     <>
       <h1>Search</h1>
+      <p>
+        <a href={linkToManual(query, "")}>Search the manual for these words</a>
+      </p>
       <h2>Services</h2>
       <ServiceList services={services} />
       <h2>Nodes</h2>

@@ -4,16 +4,27 @@ import { getDefaults, Parser, Renderer, type Tokens } from "marked";
 import type { ManualFiles } from "../../shared/docker-api/manual-files.js";
 import { CONTENTS_PATH } from "../../shared/manual/core/topics.js";
 import { Manual, type Page } from "../../shared/manual/manual.js";
+import { ManualSearch, type SearchResult } from "../../shared/manual/search.js";
 import { parseBlocks, type Section, sectionsOf } from "../../shared/manual/sections.js";
 import { linkToManual } from "../state/route.js";
 
-/** @returns a function that gives the HTML of a topic, or of the contents for an empty one */
-export function topicRenderer(files: ManualFiles): (topic: string) => string | undefined {
+/** A page with the section to scroll to, or else the results of a search. */
+export type ManualView =
+  | { readonly kind: "page"; readonly html: string; readonly section: string }
+  | { readonly kind: "results"; readonly results: readonly SearchResult[] };
+
+/** An empty topic means the contents. A topic that names no page is searched for. */
+export type ViewTopic = (topic: string, section: string) => ManualView;
+
+export function topicViewer(files: ManualFiles): ViewTopic {
   const manual = new Manual(files);
-  return (topic) => {
-    const pages = manual.pagesNamed(topic === "" ? CONTENTS_PATH : topic);
-    const [page] = pages;
-    return page !== undefined && pages.length === 1 ? htmlOf(manual, page) : undefined;
+  let search: ManualSearch | undefined;
+  return (topic, section) => {
+    const [place, ...others] = manual.placesNamed(topic === "" ? CONTENTS_PATH : topic, section);
+    if (place !== undefined && others.length === 0)
+      return { kind: "page", html: htmlOf(manual, place.page), section: place.section };
+    search ??= new ManualSearch(manual);
+    return { kind: "results", results: search.find(topic) };
   };
 }
 

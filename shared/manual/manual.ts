@@ -1,6 +1,6 @@
 /** The manual that `skep docs` and the dashboard show: its pages, and where their links lead. */
 import type { ManualFiles } from "../docker-api/manual-files.js";
-import { linkedPath, pathsNamed, topicOf } from "./core/topics.js";
+import { linkedPath, pathsNamed, presentPlace, topicOf } from "./core/topics.js";
 
 export interface Page {
   /** A `file` is an example or a template. A `folder` lists the files below it, in Markdown. */
@@ -37,6 +37,21 @@ export class Manual {
   /** @returns several pages if the name is ambiguous */
   pagesNamed(name: string): Page[] {
     return pathsNamed(name, this.#paths).map((path) => this.#pageAt(path));
+  }
+
+  /**
+   * Also accepts the names that pages and sections had in earlier releases.
+   * @param section is empty for the whole page. The page need not have it.
+   * @returns several places if the name is ambiguous
+   */
+  placesNamed(name: string, section: string): PageLink[] {
+    const place = presentPlace({ name, section }, this.#paths);
+    return this.pagesNamed(place.name).map((page) => ({ page, section: place.section }));
+  }
+
+  /** Says whether any page has this text, in upper or lower case. */
+  mentions(text: string): boolean {
+    return this.pages().some((page) => page.text.toLowerCase().includes(text.toLowerCase()));
   }
 
   /** @returns undefined for a link that leaves the manual */

@@ -2,6 +2,7 @@
  * The names of the manual's pages and sections. `docs/guides/ci.md` has the full name `guides/ci`, and the
  * short name `ci`. Its topic is the short name, unless another page has that too.
  */
+import { FORMER_NAMES } from "./former-names.js";
 
 export const CONTENTS_PATH = "docs/README.md";
 
@@ -23,8 +24,38 @@ export function pathsNamed(name: string, paths: readonly string[]): string[] {
 export function topicOf(path: string, paths: readonly string[]): string {
   const short = shortName(path);
   if (short === undefined) return fullName(path);
-  const named = pathsNamed(short, paths);
+  const named = pathsNamed(presentPlace({ name: short, section: "" }, paths).name, paths);
   return named.length === 1 && named[0] === path ? short : fullName(path);
+}
+
+interface Place {
+  readonly name: string;
+  readonly section: string;
+}
+
+/**
+ * Translates a name of an earlier release, and returns any other place unchanged. A short name means a
+ * present page for users first, then a former page, and only then a design page.
+ */
+export function presentPlace(asked: Place, paths: readonly string[]): Place {
+  const name = asked.name.replace(/^docs\/(.*)\.md$/, "$1");
+  const movedSection = placeOfFormer(`${name}#${asked.section}`);
+  if (movedSection !== undefined) return movedSection;
+  const isPresent = paths.includes(asked.name) || paths.some((path) => fullName(path) === name);
+  if (isPresent) return asked;
+  const isForUsers = pathsNamed(name, paths).some((path) => USER_PAGE.test(path));
+  const movedPage = isForUsers ? undefined : placeOfFormer(name);
+  if (movedPage === undefined) return { name, section: asked.section };
+  return asked.section === "" ? movedPage : { name: movedPage.name, section: asked.section };
+}
+
+/** @param former a full or short name, which may be followed by `#SECTION` */
+function placeOfFormer(former: string): Place | undefined {
+  const wanted = former.toLowerCase();
+  const entry = FORMER_NAMES.find(([full]) => full === wanted || full.endsWith(`/${wanted}`));
+  if (entry === undefined) return undefined;
+  const [name = "", section = ""] = entry[1].split("#");
+  return { name, section };
 }
 
 /** Returns the short name of a page. Other files, and the pages of the examples, have none. */
