@@ -86,7 +86,7 @@ async function floatingSubject(
   const { FloatingAddresses = [] } = await fleet.onManager(managers, (client) =>
     get(client, "GET /skep/v1/routes"),
   );
-  return { "floating addresses": floatingProblems(FloatingAddresses.filter(isUnavailable)) };
+  return { "floating IP addresses": floatingProblems(FloatingAddresses.filter(isUnavailable)) };
 }
 
 async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise<string> {

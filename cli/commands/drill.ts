@@ -12,7 +12,7 @@ import { parseUint, toggle } from "../flags/numbers.js";
 const PORT_MAX = 65_535;
 
 const LIVE_FLAGS = {
-  "allow-takeover": toggle("With --live: go on although the standbys of its volumes take over"),
+  "allow-takeover": toggle("With --live: go on although its volumes fail over to their standbys"),
   duration: positiveDuration("With --live: how long the node is isolated (default 30s)"),
   "ignore-min-available": toggle("With --live: go on although a service falls below its minimum"),
   "keep-port": repeatable(

@@ -260,7 +260,7 @@ describe("the lists", () => {
 
   test("`route ca` prints the root, or says when there will be one", async () => {
     expect((await skep("route ca", [{ ...list, LocalRoot: ROOT }])).stdout).toBe(ROOT);
-    expect((await skep("route ca", [list])).stderr).toContain("there is no local authority yet");
+    expect((await skep("route ca", [list])).stderr).toContain("has no CA of its own yet");
   });
 
   test.each(["route ls", "router update --image x"])("`%s` knows an older daemon", async (line) => {

@@ -60,7 +60,7 @@ const listCommand = defineCommand({
 
 const rootCommand = defineCommand({
   name: "ca",
-  summary: "Print the root certificate of the authority for local names",
+  summary: "Print the root certificate of the cluster's own CA",
   synopsis: "",
   arguments: NO_ARGUMENTS,
   flags: {},
@@ -68,7 +68,7 @@ const rootCommand = defineCommand({
     const { LocalRoot: root } = await listRoutes(client);
     if (!root)
       throw new UsageError(
-        "there is no local authority yet: it starts with the first route that has tls=local, or a name such as shop.test",
+        "the cluster has no CA of its own yet: the CA starts with the first route that has tls=local, or a name such as shop.test",
       );
     printLine(stdout, root.trimEnd());
   },

@@ -36,7 +36,7 @@ export async function waitForFloatingAddresses(
   for (const { Address, Holders } of addresses) {
     const [holder] = Holders;
     const where = holder ? `is on ${printable(holder.Hostname)}` : "waits for the first route";
-    printLine(context.stdout, `The floating address ${Address} ${where}.`);
+    printLine(context.stdout, `The floating IP address ${Address} ${where}.`);
   }
   const ready = addresses.filter(({ State }) => State === "ready");
   for (const warning of [...floatingProblems(ready), ...unconfirmed])

@@ -40,7 +40,7 @@ export function routerImage(spec: SwarmSpec, { DefaultImage }: RouteList): strin
 
 export function floatingProblems(addresses: readonly FloatingAddressStatus[] = []): string[] {
   return addresses.flatMap(({ Address, Problems }) =>
-    Problems.map((problem) => printable(`floating address ${Address}: ${problem}`)),
+    Problems.map((problem) => printable(`floating IP address ${Address}: ${problem}`)),
   );
 }
 

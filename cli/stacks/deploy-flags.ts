@@ -32,7 +32,7 @@ export const DEPLOY_FLAGS = {
     "Undo the release if it fails (default for `skep deploy`; --rollback=false keeps it)",
   ),
   timeout: positiveDuration("Fail after this time without progress (default 10m)"),
-  watch: toggle("Wait until the cluster has watched the release, and fail if the release does"),
+  watch: toggle("Wait for the end of the watch period, and fail if the release does"),
   "with-registry-auth": toggle("Send registry authentication details to Swarm agents"),
 } satisfies FlagSet;
 

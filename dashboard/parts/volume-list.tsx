@@ -85,7 +85,7 @@ function operation({ Running, Standby }: VolumeStatus): VNode | string {
   const { By, Operation, Progress, Step } = Running;
   let name: string = Operation;
   if (By === "standby") name = "conversion";
-  if (Standby?.State === "taking-over") name = "takeover";
+  if (Standby?.State === "taking-over") name = "failover";
   // The size of a snapshot's stream is unknown until its end.
   const total = Progress?.TotalBytes ? ` of ${formatBytes(Progress.TotalBytes)}` : "";
   const done = Progress ? `, ${formatBytes(Progress.Bytes)}${total}` : "";

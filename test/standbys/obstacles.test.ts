@@ -160,13 +160,13 @@ test("the leader logs a takeover with its hosts and the standby's age", async ()
   await world.pass(10);
   const takeover = { volumes: ["a", "b"], node: "n2" };
   expect(world.logged.filter((line) => "operationId" in line)).toMatchObject([
-    { ...takeover, msg: "a takeover began", from: "n1" },
+    { ...takeover, msg: "a failover began", from: "n1" },
     {
       ...takeover,
       msg: "a standby took over",
       from: "n1",
       standbyAgeMs: expect.toSatisfy((ms: number) => ms > 20_000 && ms < 35_000),
     },
-    { ...takeover, msg: "a takeover ended", result: "completed" },
+    { ...takeover, msg: "a failover ended", result: "completed" },
   ]);
 });

@@ -296,7 +296,7 @@ describe("a standby that is too old", () => {
     expect(await site.world.run("revert", { fromStandby: true })).toContain("has returned in time");
     expect(site.world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
     await expect(site.world.begin("revert", { fromStandby: true })).rejects.toThrow(
-      "`skep volume move a` switches to the standby without a loss",
+      "`skep volume move a` makes a switchover to the standby, which loses nothing",
     );
   });
 

@@ -29,7 +29,7 @@ const FLAGS = {
 
 export const archiveCommand = defineCommand({
   name: "archive",
-  summary: "Archive a database continuously, so that it can be restored to any second",
+  summary: "Keep a WAL archive of a database, so that it can be restored to any second",
   synopsis: "[OPTIONS] VOLUME [s3:URL/BUCKET | sftp:USER@HOST:/PATH]",
   arguments: { min: 1, max: 2 },
   completion: { kind: "positions", sources: [namesOf("backup")] },

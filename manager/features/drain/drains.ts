@@ -79,7 +79,7 @@ export function beginHandover(
 ): string {
   const subject = nodeHostname(node);
   if (node.id === successor.id)
-    throw new InvalidArgumentError(`${subject} cannot be its own successor`);
+    throw new InvalidArgumentError(`${subject} cannot hand its volumes over to itself`);
   const unknown = keys.find((key) => findVolume(tx.view, key) === undefined);
   if (unknown !== undefined) throw new NotFoundError("volume", unknown);
   const running = runningOperations(tx.view, "handover").find(

@@ -267,7 +267,7 @@ function refuseRouter(): never {
 
 function refuseKeepalived(): never {
   refuse(
-    `the cluster itself keeps the service ${FLOATING_SERVICE} for floating addresses; change them with skep router update`,
+    `the cluster itself keeps the service ${FLOATING_SERVICE} for floating IP addresses; change them with skep router update`,
   );
 }
 

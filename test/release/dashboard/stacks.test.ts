@@ -177,7 +177,7 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
   });
 
   test("the manual has working links and pictures, and a remedy leads to its section", async () => {
-    const Remedy = `use a floating address (${docsCommand("routes when-a-host-is-lost")})`;
+    const Remedy = `use a floating IP address (${docsCommand("routes when-a-host-is-lost")})`;
     const finding = { Subject: "web", Loss: "host1", Verdict: "unchecked", Reason: "DNS", Remedy };
     const stack = { Name: "blog", Verdict: "unchecked", Losses: ["host1"], Findings: [finding] };
     const json = { At: new Date().toISOString(), Stacks: [{ ...stack, MoreFindings: 0 }] };

@@ -81,7 +81,7 @@ export class Keepalived {
   async prepare(taskId: TaskId, signal: AbortSignal): Promise<string> {
     for (let waitedMs = 0; this.#config === undefined; waitedMs += RETRY_MS) {
       if (waitedMs >= TABLE_WAIT_MS)
-        throw new TaskRefusedError("the managers have not sent the floating addresses");
+        throw new TaskRefusedError("the managers have not sent the floating IP addresses");
       await this.#options.clock.sleep(RETRY_MS, signal);
     }
     const config = this.#config;

@@ -103,7 +103,7 @@ export class LedgerStore {
       await this.#files.write(safety, { ...ledger, version: ++this.#version });
       this.#written = ledger;
     } catch (cause) {
-      const reason = `cannot store the moments of standbys: ${(cause as Error).message}`;
+      const reason = `cannot store the list of the standbys' snapshots: ${(cause as Error).message}`;
       throw new FailedPreconditionError(reason, { cause });
     }
   }

@@ -39,7 +39,9 @@ export function nextHandoverStep(
     const row = moveRow(operation.Subject, awaitedMove, move);
     return showAndWait(facts, [row], { kind: "wait", name: "move" });
   }
-  const successor = view.node(handover.successorId) ?? fail("the successor has been removed");
+  const successor =
+    view.node(handover.successorId) ??
+    fail("the node that was to get the volumes has been removed");
   const key = handover.remaining.find(
     (remaining) => homeOf(view, volumeOf(view, remaining))?.id !== successor.id,
   );

@@ -106,6 +106,6 @@ function judgeDns({ before }: SimulatedLoss): Observation | undefined {
   return unchecked(
     "dns",
     "the names of routes may still lead visitors to the lost host",
-    `use a floating address or an address job (${docsCommand("routes when-a-host-is-lost")}); test a load balancer with \`skep drill --live NODE\``,
+    `use a floating IP address or an address job (${docsCommand("routes when-a-host-is-lost")}); test a load balancer with \`skep drill --live NODE\``,
   );
 }

@@ -105,7 +105,7 @@ function askForMoments(
   { nodeId }: Extract<Effect, { kind: "moments" }>,
   signal: AbortSignal,
 ): Promise<Answer> {
-  return within({ clock, signal }, MOMENTS_LIMIT_MS, "reading the moments", async (limited) => ({
+  return within({ clock, signal }, MOMENTS_LIMIT_MS, "listing the snapshots", async (limited) => ({
     received: await readMoments(nodes, nodeId, limited.signal),
   }));
 }

@@ -94,7 +94,7 @@ export const ROUTER = group(
       flag: "floating-address",
     },
     floatingImage: {
-      summary: "Image with keepalived, for floating addresses",
+      summary: "Image with keepalived, for floating IP addresses",
       syntax: IMAGE,
       default: DEFAULT_FLOATING_IMAGE,
       role: "admin",

@@ -7,7 +7,7 @@ export function checkMoments(world: World): void {
   const { events } = world;
   const mixed = new Set<WorkloadName>();
   events.on("warned", (key, warning) => {
-    if (/of that time|of one moment|also need/.test(warning)) mixed.add(workloadNameOf(key));
+    if (/of that time|of the same time|also need/.test(warning)) mixed.add(workloadNameOf(key));
   });
   events.on("createdByHand", ({ name }) => mixed.add(workloadNameOf(name)));
   events.on("started", ({ copies, service }) => {

@@ -61,7 +61,7 @@ export function checkVolume(
 export function checkMoment(set: Replication, volumes: readonly MomentVolume[]): void {
   for (const volume of volumes) checkVolume([set], set.primaryId, volume);
   if (volumes.length === 0 || new Set(volumes.map(({ key }) => key)).size < volumes.length)
-    throw new InvalidArgumentError("a moment must have at least one volume, and each only once");
+    throw new InvalidArgumentError("a snapshot must have at least one volume, and each only once");
 }
 
 /** A moment that a recovery has got must stay the newest while its leases are revoked. @throws FailedPreconditionError */
@@ -93,10 +93,10 @@ export function fencedMoment(
     volumes.every((wanted) => stored.volumes.some((volume) => isSameCopy(volume, wanted))),
   );
   if (moment === undefined)
-    throw new FailedPreconditionError(`the standby has no complete moment of ${keys}`);
+    throw new FailedPreconditionError(`the standby has no complete snapshot of ${keys}`);
   if (!volumes.every((wanted) => moment.volumes.some((volume) => isSameLease(volume, wanted))))
     throw new FailedPreconditionError(
-      `the primary had no fence in place at the standby's newest moment of ${keys}, so it may still serve`,
+      `the primary had no fence in place at the standby's newest snapshot of ${keys}, so it may still serve`,
     );
   return moment;
 }

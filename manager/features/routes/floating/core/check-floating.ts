@@ -48,11 +48,11 @@ function checkCanStart(view: StoreView, all: readonly string[]): void {
   checkReadableByManagers(view, FLOATING_FORMAT);
   if (all.length > FLOATING_ADDRESSES_MAX)
     throw new InvalidArgumentError(
-      `a cluster can have ${FLOATING_ADDRESSES_MAX} floating addresses, and this would make ${all.length}`,
+      `a cluster can have ${FLOATING_ADDRESSES_MAX} floating IP addresses, and this would make ${all.length}`,
     );
   if (view.serviceByName(FLOATING_SERVICE) !== undefined && floatingService(view) === undefined)
     throw new InvalidArgumentError(
-      `floating addresses need the name ${FLOATING_SERVICE}, and another service has it`,
+      `floating IP addresses need the name ${FLOATING_SERVICE}, and another service has it`,
     );
 }
 
@@ -97,5 +97,5 @@ function hasNeighbours({ first, last }: IpRange): boolean {
 }
 
 function refuse(address: string, problem: string): never {
-  throw new InvalidArgumentError(`${address} cannot be a floating address: ${problem}`);
+  throw new InvalidArgumentError(`${address} cannot be a floating IP address: ${problem}`);
 }

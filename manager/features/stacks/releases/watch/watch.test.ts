@@ -144,7 +144,7 @@ test.each<[string, Steps]>([
   await shop.run("wait 70s");
   expect(shop.watch).toMatchObject({
     State: "succeeded",
-    Message: "Release 2 has passed its watch.",
+    Message: "Release 2 has passed its watch period.",
   });
 });
 
@@ -170,7 +170,7 @@ test.each<[string, Steps]>([
   await shop.run("wait 2s");
   expect(shop.watch).toMatchObject({
     State: "cancelled",
-    Message: `The watch of release 2 ended without a verdict, because ${reason}.`,
+    Message: `The watch period of release 2 ended without a verdict, because ${reason}.`,
   });
 });
 

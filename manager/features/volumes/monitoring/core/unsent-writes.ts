@@ -87,7 +87,7 @@ function findingOf(
       remedy:
         `To look at the files, run ${backups.join(" and ")}. ` +
         `If you need nothing of them, run \`skep volume rm ${names.join(" ")}\`. ` +
-        `To return to them, and set aside all that was written since the takeover, run ${reverts.join(" and ")}.${ofEarlier.remedy}`,
+        `To return to them, and set aside all that was written since the failover, run ${reverts.join(" and ")}.${ofEarlier.remedy}`,
       stacks: [...new Set(all.map(({ volume }) => volume.standby?.stack ?? ""))].filter(Boolean),
     },
   ];
@@ -98,7 +98,7 @@ function describeEarlier(earlier: readonly Returned[]): Pick<Finding, "cause" | 
   if (earlier.length === 0) return { cause: "", remedy: "" };
   const names = earlier.map(({ copy }) => asArgument(copy.name));
   return {
-    cause: `. Earlier takeovers have left such writes in ${someOf(names)}`,
+    cause: `. Earlier failovers have left such writes in ${someOf(names)}`,
     remedy: ` If you need nothing of the earlier copies, which you can look at in the same way, run \`skep volume rm ${names.join(" ")}\`.`,
   };
 }

@@ -58,7 +58,7 @@ function endLine(view: StoreView, operation: VolumeOperation): LogLine {
 }
 
 function titleOf(operation: VolumeOperation): string {
-  return isFromStandby(operation) ? "a takeover" : "a volume operation";
+  return isFromStandby(operation) ? "a failover" : "a volume operation";
 }
 
 function fieldsOf(

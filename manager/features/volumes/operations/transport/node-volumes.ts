@@ -35,6 +35,7 @@ export async function readMoments(
   let answer: NodeMoments | undefined;
   const onMoments = (moments: NodeMoments): void => void (answer = moments);
   await nodes.carryOut(nodeId, { kind: "moments" }, { signal, onMoments });
-  if (answer === undefined) throw new UnavailableError(`node ${nodeId} did not report its moments`);
+  if (answer === undefined)
+    throw new UnavailableError(`node ${nodeId} did not report its snapshots`);
   return answer;
 }

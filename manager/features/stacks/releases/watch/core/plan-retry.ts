@@ -53,7 +53,7 @@ export function planRetry(input: WatchInput, facts: RunningRetry): Step<RetryWri
     const message = `Release ${retry.failed} stays undone, because ${reason}.`;
     return { kind: "change", write: "end", ending: { state, message } };
   };
-  if (operation.IsCancelled === true) return stop("a user cancelled this watch");
+  if (operation.IsCancelled === true) return stop("a user cancelled this watch period");
   if (facts.epoch !== epochOf(view)) return stop("the cluster was restored");
   const newest = releaseRecords(view, stack).at(-1)?.facts;
   if (newest === undefined) return stop("the stack was removed");

@@ -90,7 +90,7 @@ export function planWatch(input: WatchInput, facts: RunningWatch): WatchStep {
 export function withoutVerdict({ number }: WatchState, reason: string): Ending {
   return {
     state: "cancelled",
-    message: `The watch of release ${number} ended without a verdict, because ${reason}.`,
+    message: `The watch period of release ${number} ended without a verdict, because ${reason}.`,
   };
 }
 
@@ -119,7 +119,10 @@ function conclude(
   if (judgements.some(({ kind }) => kind === "watching")) return show(facts, judgements.map(rowOf));
   const disturbance = judgements.find(({ kind }) => kind === "disturbed")?.reason;
   if (disturbance !== undefined) return end(withoutVerdict(watch, disturbance));
-  return end({ state: "succeeded", message: `Release ${watch.number} has passed its watch.` });
+  return end({
+    state: "succeeded",
+    message: `Release ${watch.number} has passed its watch period.`,
+  });
 }
 
 function failureOf({ operation, watch }: RunningWatch, failed: readonly Judgement[]): Failure {

@@ -115,7 +115,7 @@ export function usableBackups(
     snapshot:
       lists[index]?.find((snapshot) => areSeparate || snapshot.atMs === atMs) ??
       fail(
-        `the volumes ${group.map((volume) => volume.key).join(", ")} have no usable backups of one moment`,
+        `the volumes ${group.map((volume) => volume.key).join(", ")} have no usable backups of the same time`,
       ),
   }));
 }
@@ -128,7 +128,7 @@ export function backupWarnings(backups: readonly Backup[]): string[] {
   const moments = new Set(backups.map(({ snapshot }) => snapshot.atMs));
   if (moments.size > 1)
     warnings.push(
-      `the backups of ${backups.map(({ key }) => key).join(", ")} are not of one moment`,
+      `the backups of ${backups.map(({ key }) => key).join(", ")} are not of the same time`,
     );
   return warnings;
 }

@@ -41,7 +41,7 @@ export function standbyToStart(view: StoreView, key: string): ChosenStandby {
   const primary = currentCopy(volume)?.hostname ?? "";
   if (leaseOf(volume) !== undefined && !hasLostPrimary(view, volume))
     fail(
-      `node ${primary} has the volume ${key}, and is not down: \`skep volume move ${key}\` switches to the standby without a loss`,
+      `node ${primary} has the volume ${key}, and is not down: \`skep volume move ${key}\` makes a switchover to the standby, which loses nothing`,
     );
   const { node, takenAtMs } =
     (hasLostPrimary(view, volume) ? startableStandby(view, volume) : undefined) ??
