@@ -1,4 +1,4 @@
-// The files and commands of docs/guides/uploads.md. host1 is the manager, and host4 has the storage.
+// The manual's files and commands for uploads. host1 is the manager, and host4 has the storage.
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -17,6 +17,7 @@ import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const PAGES = ["docs/guides/data.md", "docs/reference/volume-details.md"];
 const LONG = { timeout: patienceMs(6 * 60_000) };
 const SSHFS = { name: "sshfs", packages: ["sshfs", "libfuse3-3", "libglib2.0-0"] };
 
@@ -58,11 +59,14 @@ describeIf("the guide for uploaded files", condaObstacle(MINIO), () => {
     let exported: string;
 
     function block(containing: string): string {
-      const blocks = readFileSync(join(ROOT, "docs/guides/uploads.md"), "utf8").split(/^```\w*\n/m);
+      const blocks = PAGES.map((page) => readFileSync(join(ROOT, page), "utf8"))
+        .join("")
+        .split(/^```\w*\n/m);
       return blocks
         .find((text, index) => index % 2 === 1 && text.includes(containing))!
         .replaceAll("/mnt/share", mountPoint)
         .replace("https://s3.example.com", `http://${cluster.lab.host("host4").address}:9000`)
+        .replace("~/skep-keys/uploads.ini", "./s3-credentials")
         .replace("YOUR_KEY_ID", CREDENTIALS.AWS_ACCESS_KEY_ID)
         .replace("YOUR_SECRET", CREDENTIALS.AWS_SECRET_ACCESS_KEY);
     }

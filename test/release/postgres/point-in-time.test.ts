@@ -24,10 +24,7 @@ import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const GUIDE = readFileSync(
-  new URL("../../../docs/guides/point-in-time.md", import.meta.url),
-  "utf8",
-);
+const GUIDE = readFileSync(new URL("../../../docs/guides/restore.md", import.meta.url), "utf8");
 const COPY_BACK = /^skep exec shop_db-restored db-rows .*$/m.exec(GUIDE)![0];
 const PATIENCE_MS = patienceMs(180_000);
 
