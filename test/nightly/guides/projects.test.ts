@@ -20,6 +20,9 @@ const serving = (text: string) => `${SERVER}\nRUN echo ${text} >/www/index.html\
 const BLOG_FORM =
   "weblog_title=Blog&user_name=author&admin_password=example&admin_password2=example&admin_email=author@blog.test";
 
+/** The page about releases begins with this many blocks of commands for a pipeline. */
+const PIPELINE_BLOCKS = 3;
+
 const obstacle = READER_OBSTACLE ?? condaObstacle(CADDY) ?? condaObstacle(DOCKER_29);
 
 describeIf("the guides about deployments", obstacle, () => {
@@ -63,24 +66,28 @@ describeIf("the guides about deployments", obstacle, () => {
     });
 
     test("a pipeline builds and deploys with an operator's certificate, until that is revoked", async () => {
-      const page = new Page("guides/ci.md");
+      const page = new Page("guides/releases.md");
       const setUp =
         "echo 'api: tcp://0.0.0.0:2376' >>/etc/skep/skepd.yaml; systemctl restart skepd";
       await reader.hosts.on("host1", setUp);
       await eventuallyPasses(async () => expect(await run("skep node ls")).not.toMatch(/Unreach/));
       await run(page.next());
-      const pipeline = `export HOME=/run/runner DOMAIN=shop.test\n${page.next()}`;
+      const variables = `export CI_CA=$(cat ~/skep-ci/ca.pem) CI_CERT=$(cat ~/skep-ci/cert.pem)
+        export CI_KEY=$(cat ~/skep-ci/key.pem) HOME=/run/runner TMPDIR=/run DOMAIN=shop.test`;
+      const pipeline = `${variables}\n${page.next()}`;
       reader.write("Dockerfile", serving("second"));
       await run(pipeline);
-      expect(await run(page.next())).toContain("shop is still at release 2");
+      const laterJob = new Page("reference/release-details.md").next();
+      expect(await run(laterJob)).toContain("shop is still at release 2");
       expect(await pageAt("shop.test")).toBe("second");
-      expect(await run(page.next())).toMatch(/ ci .*succeeded[^]* ci .* service +shop_web/);
-      page.expectFinished();
+      expect(await run("skep history -p shop")).toMatch(/ ci .*succeeded/);
+      expect(await run(page.next())).toMatch(/ ci .* service +shop_web/);
       await expect(run(pipeline)).rejects.toThrow(/revoked/);
     });
 
     test("a bad release is undone", async () => {
-      const page = new Page("guides/rollback.md");
+      const page = new Page("guides/releases.md");
+      for (let skipped = 0; skipped < PIPELINE_BLOCKS; skipped++) page.next();
       await run("cp production.env .env");
       reader.write("Dockerfile", `${serving("third")}CMD ["sh", "-c", "echo broken; exit 3"]`);
       await expect(run("skep deploy --rollback=false")).rejects.toThrow("broken");
@@ -90,8 +97,7 @@ describeIf("the guides about deployments", obstacle, () => {
       expect(await pageAt("shop.test")).toBe("second");
       await run(page.next());
       expect(await pageAt("shop.test")).toBe("first");
-      // No release precedes the first, so this rollback needs a number.
-      await run(`${page.next().trim()} 2`);
+      await run("skep rollback 2");
       expect(await pageAt("shop.test")).toBe("second");
       page.expectFinished();
       await run("skep stack rm --detach=false shop shop-staging");
