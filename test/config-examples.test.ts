@@ -27,8 +27,8 @@ function flagsWith(content: string): Promise<Flags> {
   return readFlags(["--config", path]);
 }
 
-test("the user-data in docs/guides/vms.md contains a valid file", async () => {
-  const page = readFileSync(new URL("../docs/guides/vms.md", import.meta.url), "utf8");
+test("the user-data in docs/reference/vms.md contains a valid file", async () => {
+  const page = readFileSync(new URL("../docs/reference/vms.md", import.meta.url), "utf8");
   const [, userData = ""] = /^```yaml\n(#cloud-config\n.*?)^```$/ms.exec(page) ?? [];
   const { write_files: files } = parse(userData) as {
     readonly write_files: readonly { readonly path: string; readonly content: string }[];

@@ -60,8 +60,11 @@ test("skep-aws and skepd accept their settings", async () => {
   });
 });
 
-test("docs/guides/aws.md explains every value", () => {
-  const page = readFileSync(new URL("../../docs/guides/aws.md", import.meta.url), "utf8");
+test("docs/reference/ec2-details.md explains every value", () => {
+  const page = readFileSync(
+    new URL("../../docs/reference/ec2-details.md", import.meta.url),
+    "utf8",
+  );
   const [, table = ""] = /^## Without the template$(.*)/ms.exec(page) ?? [];
   const names = [...USER_DATA.matchAll(/\$\{(\w+)\}/g)].map(([, name]) => name);
   const explained = [...table.matchAll(/`([A-Z]\w+)`(?=.*\|.*\|)/g)].map(([, name]) => name);

@@ -20,7 +20,7 @@ import { describeIf } from "../../setup/requirements.js";
 
 const CFSSL = { name: "cfssl", packages: ["golang-cfssl"], paths: ["usr/bin/cfssl"] };
 const MANUAL = readFileSync(
-  new URL("../../../docs/guides/root-certificate.md", import.meta.url),
+  new URL("../../../docs/reference/security-details.md", import.meta.url),
   "utf8",
 );
 const CONFIG = /```json\n(\{\n {2}"signing"[^`]+)```/.exec(MANUAL)?.[1] ?? "";

@@ -25,7 +25,7 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
 
   describe("on four hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
     test("hosts are joined over a VPN, with its MTU", async () => {
-      const page = new Page("guides/vpn.md");
+      const page = new Page("reference/vpn.md");
       expect(await run(page.next())).toMatch(/host1 198.51.100.1\nhost2 198.51.100.2\n/);
       await run("skep swarm update --silence-limit 20s");
       const printed = await run(page.next());
@@ -59,7 +59,7 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
     });
 
     test("a host is drained, and then replaced together with its volume", async () => {
-      const page = new Page("guides/reboot.md", { "add --": "add --advertise-addr wg0 --" });
+      const page = new Page("guides/maintenance.md", { "add --": "add --advertise-addr wg0 --" });
       page.next(); // these hosts cannot reboot, unlike those of test/nightly/reboot/
       const hosts = () => run("skep service ps -f desired-state=running --format {{.Node}} clock");
       await run(page.next());
@@ -69,14 +69,19 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
           --mount source=data,target=/data busybox sh -c 'hostname >>/data/starts; sleep 1d'
         skep service update -q --constraint-rm node.hostname==host2 db`);
       const first = await run("skep exec db cat /data/starts");
+      page.next(); // the only spare host is added by the next block
       await run(page.next());
+      page.next(); // test/release/set-up/ upgrades a cluster
       page.expectFinished();
       expect(await run("skep node ls --format '{{.Hostname}}'")).toBe("host1\nhost3\nhost4");
       expect(await run("skep exec db head -n 1 /data/starts")).toBe(first);
     });
 
     test("a lost host is found and removed", async () => {
-      const page = new Page("guides/lost-host.md");
+      const page = new Page("guides/lost-host.md", {
+        // The volume of the previous test may have moved to this host.
+        "--force host2": "--force --discard-volumes host3",
+      });
       await reader.hosts.on("host3", CUT_OFF);
       // The script would end at the exit status of a warning.
       const looking = page.next().replace("skep status", "skep status || echo exit $?");
@@ -84,7 +89,9 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
         expect(await run(looking)).toMatch(/host3 is down.*\nexit 2\n/s);
       });
       await run(page.next());
-      expect(await run(page.next())).toContain("skep swarm join --token");
+      page.next(); // no spare host is left
+      page.next(); // test/nightly/drill/ runs both kinds of drill
+      page.next();
       page.expectFinished();
       expect(await run("skep node ls --format '{{.Hostname}}'")).toBe("host1\nhost4");
     });

@@ -9,7 +9,7 @@ import { ADDRESS_OF, type Host, HOSTS } from "../../e2e/cluster/test-cluster.js"
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { describeWithLab } from "../../setup/requirements.js";
 
-const GUIDE = readFileSync(new URL("../../../docs/guides/firewall.md", import.meta.url), "utf8");
+const GUIDE = readFileSync(new URL("../../../docs/reference/firewall.md", import.meta.url), "utf8");
 const RULES = "{ iptables-save; ip6tables-save; } | grep ^-A";
 
 function request(address: string, port: number): string {
