@@ -74,10 +74,17 @@ export function isBusy({ stderr }: CommandResult): boolean {
   return /is running .*: wait for it/.test(stderr);
 }
 
-/** A watch only observes, so it does not count. */
+/**
+ * A watch only observes, so it does not count. Neither does what a schedule begins meanwhile:
+ * slow backups of several volumes can overlap without end, although each of them ends.
+ */
 export function operationsEnd({ managers }: Site, fromMs: number): Promise<boolean> {
-  return holdsWithin(fromMs + STUCK_MS - Date.now(), async () =>
-    (await managers.read("GET /skep/v1/operations")).every(({ Kind }) => Kind === "watch"),
+  const waitsFromMs = Date.now();
+  return holdsWithin(fromMs + STUCK_MS - waitsFromMs, async () =>
+    (await managers.read("GET /skep/v1/operations")).every(
+      ({ By, Kind, StartedAt }) =>
+        Kind === "watch" || (By.User === "schedule" && Date.parse(StartedAt) > waitsFromMs),
+    ),
   );
 }
 
