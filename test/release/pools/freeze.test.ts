@@ -5,12 +5,12 @@ import { join } from "node:path";
 import type Docker from "dockerode";
 import { afterAll, expect, test } from "vitest";
 
-import type { CopyName } from "../../../../shared/model/volumes/copy-name.js";
-import { freezerGroup } from "../../../../worker/engine/core/freezer-group.js";
-import { DEVICE_LINKS } from "../../../../worker/engine/core/pooled-options.js";
-import { describeIf, describeWithEngine } from "../../../setup/requirements.js";
-import { waitFor } from "../../../setup/wait-for.js";
-import { NO_POOL, PoolHost, signal } from "./pool-hosts.js";
+import type { CopyName } from "../../../shared/model/volumes/copy-name.js";
+import { freezerGroup } from "../../../worker/engine/core/freezer-group.js";
+import { DEVICE_LINKS } from "../../../worker/engine/core/pooled-options.js";
+import { describeIf, describeWithEngine } from "../../setup/requirements.js";
+import { waitFor } from "../../setup/wait-for.js";
+import { NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const CGROUPS = "/sys/fs/cgroup";
 const IS_V2 = existsSync(join(CGROUPS, "cgroup.controllers"));

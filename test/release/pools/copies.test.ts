@@ -5,17 +5,17 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { MIB } from "../../../../shared/core/bytes.js";
-import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
-import { silentLogger as logger } from "../../../../shared/ports/logger.js";
-import { systemClock as clock } from "../../../../shared/ports/system-clock.js";
-import { DockerEngine } from "../../../../worker/engine/docker/docker-engine.js";
-import type { TaskRun } from "../../../../worker/engine/engine.js";
-import { VolumeEngine } from "../../../../worker/volumes/volume-engine.js";
-import { volumeSize } from "../../../../worker/volumes/volume-size.js";
-import { describeIf, describeWithEngine } from "../../../setup/requirements.js";
-import { waitFor } from "../../../setup/wait-for.js";
-import { newCopy, NO_POOL, PoolHost, signal } from "./pool-hosts.js";
+import { MIB } from "../../../shared/core/bytes.js";
+import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { silentLogger as logger } from "../../../shared/ports/logger.js";
+import { systemClock as clock } from "../../../shared/ports/system-clock.js";
+import { DockerEngine } from "../../../worker/engine/docker/docker-engine.js";
+import type { TaskRun } from "../../../worker/engine/engine.js";
+import { VolumeEngine } from "../../../worker/volumes/volume-engine.js";
+import { volumeSize } from "../../../worker/volumes/volume-size.js";
+import { describeIf, describeWithEngine } from "../../setup/requirements.js";
+import { waitFor } from "../../setup/wait-for.js";
+import { newCopy, NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const detailOf = (host: PoolHost, name: string) => host.list.reported?.VolumeDetails?.[name];
 
