@@ -187,7 +187,7 @@ function composePage(): string[] {
   const top = rowsOf(composeFile, "").filter(([key]) => !key!.includes("."));
   return [
     "# Keys of a Compose file",
-    "[`skep deploy` and `skep stack`](../concepts/stacks.md) read these keys, and skip other keys that begin with `x-`. They warn of a key that is ignored or that resembles [one of Skep's own](labels.md), and refuse any other.",
+    "[`skep deploy` and `skep stack`](../reference/deploy-details.md) read these keys, and skip other keys that begin with `x-`. They warn of a key that is ignored or that resembles [one of Skep's own](labels.md), and refuse any other.",
     table(header, top),
     ...sections.map(([key, shape]) => `## ${key}\n\n${table(header, rowsOf(shape, ""))}`),
   ];
@@ -198,7 +198,7 @@ async function metricsPage(): Promise<string[]> {
   const rows = [...found].map(([, name, help, type]) => [code(name!), type!, help!]);
   return [
     "# Metrics",
-    "`skepd` [serves](../guides/logs-and-metrics.md#monitoring) these, and the usual metrics of a Node.js process.",
+    "`skepd` [serves](../guides/monitoring.md#collect-metrics-with-prometheus) these, and the usual metrics of a Node.js process.",
     table(["metric", "type", "meaning"], rows.toSorted()),
   ];
 }

@@ -1,6 +1,6 @@
 /**
  * `npm run lab -- up|down|status|exec|cut|mend|kill|stop|start|pause|resume|off|on`: runs hosts on
- * one machine for demonstrations and debugging. Manual: docs/guides/laboratory.md.
+ * one machine for demonstrations and debugging. Manual: docs/reference/laboratory.md.
  */
 import { spawn } from "node:child_process";
 

@@ -17,7 +17,7 @@ import type { Construct, IDependable } from "constructs";
 import { HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
 import type { Parameters } from "./parameters.js";
 
-/** These ports are listed in docs/concepts/networking.md. */
+/** These ports are listed in docs/reference/network-details.md. */
 const CONTROL_PORT = 2377;
 const OVERLAY_PORT = 4789;
 

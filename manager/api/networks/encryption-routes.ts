@@ -12,7 +12,8 @@ import { type Route, route } from "../route.js";
 
 export const encryptionRoutes: readonly Route[] = [
   route("GET /skep/v1/networks/:id/encryption", {
-    summary: "The state of [a switch of the encryption](../guides/encryption.md#existing-networks)",
+    summary:
+      "The state of [a switch of the encryption](../reference/network-details.md#existing-networks)",
     role: "viewer",
     handle: (request, context) =>
       readCommitted(context, (view) => showEncryption(view, findNetwork(view, pathId(request)))),
@@ -20,7 +21,7 @@ export const encryptionRoutes: readonly Route[] = [
 
   route("POST /skep/v1/networks/:id/encryption", {
     summary:
-      '[Switch the encryption](../guides/encryption.md#existing-networks); body `{"Encrypted": true}`',
+      '[Switch the encryption](../reference/network-details.md#existing-networks); body `{"Encrypted": true}`',
     // Only an administrator may switch it off: the handler checks that.
     role: "operator",
     isRepeatable: true,

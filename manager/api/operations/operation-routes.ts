@@ -59,7 +59,7 @@ export const operationRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/operations/:id/cancel", {
-    summary: "[Stop an operation](../guides/operations.md#stop-an-operation)",
+    summary: "[Stop an operation](../reference/operations.md#stop-an-operation)",
     // Most kinds of operation need an administrator: `cancel` checks that.
     role: "operator",
     isRepeatable: true,

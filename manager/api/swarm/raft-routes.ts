@@ -42,7 +42,7 @@ export const raftRoutes: readonly Route[] = [
 
   route("GET /skep/v1/swarm/backup", {
     summary:
-      "An [unencrypted](../concepts/security.md#encryption-at-rest) backup of the state (`application/vnd.skep.backup`)",
+      "An [unencrypted](../reference/security-details.md#encryption-at-rest) backup of the state (`application/vnd.skep.backup`)",
     role: "admin",
     handle: async (_request, context, reply) => {
       const backup = await readCommitted(context, (_view, manager) => manager.backup());

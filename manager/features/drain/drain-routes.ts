@@ -35,7 +35,8 @@ export const drainRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/drain/plan", {
-    summary: '[Plan a drain](../guides/reboot.md#the-plan); body `{"Nodes": ["host2"]}`',
+    summary:
+      '[Plan a drain](../guides/maintenance.md#patch-and-reboot-all-hosts); body `{"Nodes": ["host2"]}`',
     role: "admin",
     body: DrainPlanRequest,
     handle: async (request, context, reply) => {

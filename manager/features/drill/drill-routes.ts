@@ -60,7 +60,7 @@ export const drillRoutes: readonly Route[] = [
   // A follower cannot write, so it forwards the request to the leader.
   route("POST /skep/v1/nodes/:id/isolate", {
     summary:
-      'Begin [a live drill](../guides/drill.md#a-live-drill); body `{"Duration": NANOSECONDS}`',
+      'Begin [a live drill](../reference/drill.md#a-live-drill); body `{"Duration": NANOSECONDS}`',
     role: "admin",
     audit: "request",
     body: IsolationRequest,

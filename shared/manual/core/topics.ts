@@ -1,5 +1,5 @@
 /**
- * The names of the manual's pages and sections. `docs/guides/ci.md` has the full name `guides/ci`, and the
+ * The names of the manual's pages and sections. `docs/guides/releases.md` has the full name `guides/ci`, and the
  * short name `ci`. Its topic is the short name, unless another page has that too.
  */
 import { FORMER_NAMES } from "./former-names.js";

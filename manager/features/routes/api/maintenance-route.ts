@@ -9,7 +9,7 @@ import { beginMaintenance, endMaintenance } from "../maintenance/write-maintenan
 
 export const maintenancePageRoutes: readonly Route[] = [
   route("POST /skep/v1/routes/maintenance", {
-    summary: "Turn [the maintenance page](../concepts/routes.md#maintenance) on or off",
+    summary: "Turn [the maintenance page](../guides/https.md#show-a-maintenance-page) on or off",
     role: "operator",
     isRepeatable: true,
     body: RouteMaintenanceRequest,

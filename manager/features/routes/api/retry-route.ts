@@ -11,7 +11,8 @@ const NEVER = new AbortController().signal;
 
 export const certificateRetryRoutes: readonly Route[] = [
   route("POST /skep/v1/routes/retry", {
-    summary: "[Order failed certificates again](../guides/certificates.md#after-a-failure)",
+    summary:
+      "[Order failed certificates again](../reference/certificate-details.md#after-a-failure)",
     role: "operator",
     isRepeatable: true,
     body: RouteRetryRequest,

@@ -5,7 +5,7 @@ import { numeric } from "../syntax.js";
 export const AVAILABILITY = group(
   {
     title: "Minimum of ready tasks",
-    page: "concepts/availability.md",
+    page: "reference/task-details.md#the-minimum-of-ready-tasks",
     place: "service",
     labelPrefix: "skep.min-available",
     flagPrefix: "min-available",

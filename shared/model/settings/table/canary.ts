@@ -17,7 +17,7 @@ const HEADER: Syntax<{ readonly name: string; readonly value: string }> = {
 export const CANARY = group(
   {
     title: "Canaries",
-    page: "guides/canaries.md",
+    page: "guides/zero-downtime.md#try-a-release-on-some-visitors-first",
     place: "service",
     labelPrefix: "skep.canary",
     flagPrefix: "canary",

@@ -5,7 +5,7 @@ import { anyText } from "../syntax.js";
 export const NODE = group(
   {
     title: "Nodes",
-    page: "guides/vms.md",
+    page: "reference/vms.md",
     place: "node",
     labelPrefix: "skep.replaces",
     main: "replaces",

@@ -20,7 +20,7 @@ const ADDRESSES: Syntax<readonly string[]> = {
 export const PUBLIC_ADDRESS = group(
   {
     title: "Public addresses",
-    page: "guides/address-job.md",
+    page: "reference/address-details.md#address-jobs",
     place: "node",
     labelPrefix: "skep.public-address",
     main: "addresses",

@@ -49,7 +49,7 @@ const BOUND_PORTS: Syntax<readonly BoundPort[]> = {
 export const PUBLISH = group(
   {
     title: "Published ports",
-    page: "concepts/networking.md",
+    page: "reference/network-details.md",
     place: "service",
     labelPrefix: "skep.publish",
     unknown: "ignored",

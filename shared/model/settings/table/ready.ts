@@ -46,7 +46,7 @@ const PERIOD = { ...DURATION, ...durationUpTo(HOUR_MS, "a duration from 1s to 1h
 export const READY = group(
   {
     title: "Readiness",
-    page: "guides/readiness.md",
+    page: "guides/zero-downtime.md",
     place: "container",
     labelPrefix: "skep.ready",
     flagPrefix: "ready",

@@ -27,7 +27,7 @@ const SIZE: Syntax<number> = {
 export const ROUTE_LIMITS = group(
   {
     title: "Limits of routes",
-    page: "concepts/routes.md",
+    page: "guides/https.md",
     place: "service",
     labelPrefix: "skep.route-limits",
     flagPrefix: "route",

@@ -20,7 +20,7 @@ const ROUTES: Syntax<string[]> = {
 export const ROUTE = group(
   {
     title: "Routes",
-    page: "concepts/routes.md",
+    page: "guides/https.md",
     place: "service",
     labelPrefix: "skep.route",
     flagPrefix: "route",

@@ -58,7 +58,7 @@ const RESOLVER = named("an IP address with an optional port, such as 192.0.2.1:5
 export const ROUTER = group(
   {
     title: "Routers",
-    page: "concepts/routes.md",
+    page: "guides/https.md",
     place: "cluster",
     labelPrefix: "skep.router",
     flagPrefix: "",

@@ -6,7 +6,7 @@ import { ADDRESS_RANGE } from "./router.js";
 export const TRUST = group(
   {
     title: "Trusted addresses",
-    page: "guides/encryption.md",
+    page: "reference/network-details.md#encryption",
     place: "cluster",
     labelPrefix: "skep.ranges",
     flagPrefix: "",

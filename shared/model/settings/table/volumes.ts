@@ -21,7 +21,7 @@ const PATHS: Syntax<readonly string[]> = {
 export const VOLUMES = group(
   {
     title: "Volumes",
-    page: "concepts/volumes.md",
+    page: "reference/volume-details.md",
     place: "service",
     labelPrefix: "skep.volumes",
     unknown: "ignored",
@@ -77,7 +77,7 @@ export const DIRECTORIES = group(
 export const SHARED = group(
   {
     title: "Shared volumes",
-    page: "concepts/backups.md",
+    page: "guides/backups.md",
     place: "volume",
     labelPrefix: "skep.shared",
     main: "shared",

@@ -14,7 +14,7 @@ const LENGTH_OR_OFF: Syntax<number> = {
 export const WATCH = group(
   {
     title: "The watch of a release",
-    page: "concepts/watch.md",
+    page: "reference/release-details.md#the-watch",
     place: "service",
     labelPrefix: "skep.watch",
     compose: { section: "service", key: "x-watch" },
