@@ -132,7 +132,7 @@ export function observed(
   const isRepeating = error === undefined && (repeated.length > 0 || state.isRepeating);
   const lastError = error ?? (isRepeating ? REPEATED : state.lastError);
   if (hasFinalResult(observation, "failed"))
-    return { kind: "failed", reason: joined("its tasks do not run again", lastError) };
+    return { kind: "failed", reason: joined("its last attempt has failed", lastError) };
   switch (verdict.kind) {
     case "failed":
       return { kind: "failed", reason: joined(verdict.reason, lastError) };
