@@ -1,4 +1,4 @@
-/** Keeps settings from reaching a leader of an earlier release, which would accept them as plain labels. */
+/** Keeps settings from reaching a leader of a release up to 0.3.0, which would accept them as plain labels. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { managersSupportProblem } from "../../shared/model/option-support.js";
 import {

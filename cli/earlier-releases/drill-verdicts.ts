@@ -1,4 +1,4 @@
-/** Completes the answer of a manager that has drills, but no verdicts. */
+/** Completes the answer of a manager of release 0.3.0, which has drills, but no verdicts. */
 import type { Finding, JudgedLoss, Loss } from "../../shared/docker-api/drill.js";
 import { unchecked, verdictsOf } from "../../shared/model/verdict.js";
 

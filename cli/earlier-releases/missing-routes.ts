@@ -1,4 +1,4 @@
-/** What a command says when the manager, or the leader behind it, has a release without the route that it needs. */
+/** What a command says when the manager, or the leader behind it, has a release up to 0.4.0 without the route that it needs. */
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { UsageError } from "../errors.js";
 import { isUnknownRoute } from "../optional-answer.js";
