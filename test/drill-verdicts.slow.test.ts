@@ -49,10 +49,7 @@ test("a recovery is an outage that loses writes", async () => {
 test("the folder of a bind mount does not move with its task", async () => {
   await cluster.run("web", ["a1"], mounting("bind", "/srv/uploads"));
   expect(await drill("a1")).toMatchObject(
-    answer(
-      0,
-      /^If a1 is lost: unchecked[^]*web is unchecked: .*\/srv\/uploads[^]*skep docs uploads/,
-    ),
+    answer(0, /^If a1 is lost: unchecked[^]*web is unchecked: .*\/srv\/uploads[^]*skep docs data/),
   );
 });
 

@@ -66,8 +66,8 @@ test("it says for each node what happens, and changes nothing", async () => {
     If manager1 is lost: survives
 
     Remedies:
-      big: add a host that fits, or relax its placement or reservations (\`skep docs placement\`)
-      db: give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (\`skep docs standbys\`); or replicate the data: \`skep add postgres\` for PostgreSQL (\`skep docs guides/postgres\`), or a bucket or a share for files (\`skep docs uploads\`); or let it return from a backup with recover_after (\`skep docs guides/backups\`)
+      big: add a host that fits, or relax its placement or reservations (\`skep docs task-details placement\`)
+      db: give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (\`skep docs standbys\`); or replicate the data: \`skep add postgres\` for PostgreSQL (\`skep docs guides/postgres\`), or a bucket or a share for files (\`skep docs data\`); or let it return from a backup with recover_after (\`skep docs backups\`)
       api: if its program allows it, give it at least 2 replicas on different hosts
 
     STACK        WITHOUT   VERDICT
@@ -109,7 +109,7 @@ test("the nodes of a zone are lost together, and the others alone", async () => 
       route https://web.test is lost: no task of web is left
 
     Remedies:
-      api, big, the quorum, web: have at least three reachable managers, of which most are left after a loss: \`skep node promote NODE\` (\`skep docs managers\`)
+      api, big, the quorum, web: have at least three reachable managers, of which most are left after a loss: \`skep node promote NODE\` (\`skep docs host-details managers-and-the-quorum\`)
 
     STACK        WITHOUT   VERDICT
     (no stack)   zone=a    stays down

@@ -1,6 +1,7 @@
 // What users read names the manual by a command that works, and never by a path in the repository.
+// Former names still lead to a page, and the search answers the readers' questions.
 import { readdirSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { basename, join, relative } from "node:path";
 
 import { expect, test } from "vitest";
 
@@ -8,12 +9,15 @@ import { findTopic } from "../cli/docs/find-topic.js";
 import { PageRenderer } from "../cli/docs/page-renderer.js";
 import { ROOT } from "../scripts/bootstrap.mjs";
 import { readManualFiles } from "../scripts/manual-files.mjs";
+import { FORMER_NAMES } from "../shared/manual/core/former-names.js";
 import { Manual } from "../shared/manual/manual.js";
+import { ManualSearch } from "../shared/manual/search.js";
 import { parseBlocks } from "../shared/manual/sections.js";
 import { CITED_TOPICS } from "../shared/model/docs-command.js";
 
 const FILES = readManualFiles(ROOT);
 const MANUAL = new Manual(FILES);
+const SEARCH = new ManualSearch(MANUAL);
 
 const PROGRAMS = ["cli", "dashboard", "manager", "node", "shared", "worker", "deploy/aws/host"];
 const INSTALLED_ON_HOSTS = ["deploy/config", "deploy/debian", "deploy/package"];
@@ -37,6 +41,60 @@ test.each(CITED_TOPICS)("messages can cite %s", (cited) => {
   expect(placeShownBy(cited)).toBe(cited);
 });
 
+// The file has the pages of all releases, and the sections and files that their messages name.
+test("each name of an earlier release shows a page", () => {
+  const released = read("test/released-topics.txt").trim().split("\n");
+  const pages = released.filter((name) => name.endsWith(".md"));
+  const fullNames = pages.map((path) => path.replaceAll(/^docs\/|\.md$/g, ""));
+  const names = [...released, ...fullNames, ...fullNames.map((name) => basename(name))];
+  expect(names.filter((name) => placeShownBy(name) === undefined)).toEqual([]);
+});
+
+test.each(FORMER_NAMES)("the former name %s shows %s", (former, present) => {
+  const [name = "", section = ""] = present.split("#");
+  // The dashboard finds a section only by its exact name.
+  const place = `${MANUAL.pagesNamed(name)[0]?.topic} ${section}`.trim();
+  expect(placeShownBy(former)).toBe(place);
+});
+
+test.each([
+  ["volumes", "volume-details"],
+  ["design/volumes", "design/volumes"],
+  ["routes when-a-host-is-lost", "address"],
+  ["firewall to open", "firewall ports-to-open"],
+  ["docs/aws.md", "aws"],
+])("skep docs %s shows %s", (args, place) => {
+  expect(placeShownBy(args)).toBe(place);
+});
+
+test.each([
+  ["How do I put a Compose project on three new VMs, with HTTPS?", "first-site"],
+  ["How does my application get a database and a DATABASE_URL?", "database"],
+  ["Can I use a managed database?", "database"],
+  ["How do I run a migration at each deployment? What if the release then fails?", "migrations"],
+  ["Where do my passwords go, and how do I change one?", "secrets"],
+  ["What happens to my data when a host dies, and what should I choose?", "data"],
+  ["The site is down. Where do I look first?", "troubleshooting"],
+  ["How do I read the logs, open a shell, or run a command once?", "logs"],
+  ["How do I deploy from CI, and undo a release?", "releases"],
+  ["Are my backups working? How do I get yesterday's data back?", "backups"],
+  ["How do I patch, add or replace a host, and upgrade Skep?", "maintenance"],
+  ["502", "troubleshooting"],
+  ["password", "secrets"],
+  ["cron", "schedules"],
+  ["restore", "restore"],
+  ["zero downtime", "zero-downtime"],
+  ["high availability", "lost-host"],
+  ["self healing", "lost-host"],
+  ["failover", "lost-host"],
+  ["load balancer", "address"],
+  ["getting started", "first-site"],
+])("the search for %j finds %s first", (query, topic) => {
+  // As `skep docs` does, which shows the page that the words name.
+  const { page } = findTopic(MANUAL, query.split(" ")) ?? SEARCH.find(query)[0] ?? {};
+  expect(page?.topic).toBe(topic);
+});
+
 test("words of a page's title show the page, although the first word is its topic", () => {
   expect(placeShownBy("disaster recovery")).toBe("disaster");
 });
@@ -55,7 +113,7 @@ test("each `skep docs TOPIC` in a help text, a page or a file that users get sho
   const calls = [...PROGRAM_TEXTS, ...SHIPPED_TEXTS].flatMap(({ path, text }) =>
     (text.match(DOCS_CALL) ?? []).map((args) => ({ path, args })),
   );
-  expect(calls).toContainEqual({ path: "deploy/config/skepd.yaml", args: "remote-access" });
+  expect(calls).toContainEqual({ path: "deploy/config/skepd.yaml", args: "access" });
   expect(calls.filter(({ args }) => placeShownBy(args) === undefined)).toEqual([]);
 });
 

@@ -44,9 +44,9 @@ const FILES: ManualFiles = {
   texts: {
     "CHANGELOG.md": "# Changelog\n\n## Fixes\n\nnew\n\n## Fixes\n\nold\n",
     "deploy/examples/dns/update.sh": SCRIPT,
-    "docs/README.md": "# Manual\n\n[a](concepts/routes.md) [b](concepts/backups.md)\n",
-    "docs/concepts/backups.md": "# How backups work\n",
-    "docs/concepts/routes.md": ROUTES,
+    "docs/README.md": "# Manual\n\n[a](reference/routes.md) [b](reference/backups.md)\n",
+    "docs/reference/backups.md": "# How backups work\n",
+    "docs/reference/routes.md": ROUTES,
     "docs/design/routes.md": "# Design: routes\n",
     "docs/guides/backups.md": "# Back up volumes\n\n## Restore\n",
     "docs/tutorial/shop.md": "# A shop\n",
@@ -65,21 +65,19 @@ test("without a topic, the pages are listed in the order of the contents", async
 Run 'skep docs TOPIC [SECTION]' to read a page, or 'skep docs WORDS' to search.
 
 Tutorials:
-  shop              A shop
+  shop               A shop
 
 Guides:
-  guides/backups    Back up volumes
-
-Concepts:
-  routes            Routes
-  concepts/backups  How backups work
+  guides/backups     Back up volumes
 
 Reference:
-  changelog         Changelog
-  contents          Manual
+  routes             Routes
+  reference/backups  How backups work
+  changelog          Changelog
+  contents           Manual
 
 Design:
-  design/routes     Design: routes
+  design/routes      Design: routes
 `);
 });
 
@@ -143,8 +141,8 @@ test.each([
   ["routes dns", /^DNS\n[^]*A map\]\n$/],
   ["routes Lost Hosts", /^Lost hosts\n[^]*A map\]\n$/],
   ["routes certificates", /^Lost certificates\n/],
-  ["docs/concepts/routes.md#lost-hosts", /^Lost hosts\n/],
-  ["concepts/routes", /^Routes\n/],
+  ["docs/reference/routes.md#lost-hosts", /^Lost hosts\n/],
+  ["reference/routes", /^Routes\n/],
   ["design/routes", /^Design: routes\n/],
   ["CHANGELOG fixes", /new\n$/],
   ["changelog fixes-1", /old\n$/],
@@ -158,7 +156,7 @@ test.each([
 test.each([
   [
     "backups",
-    'several pages are called "backups":\n  skep docs concepts/backups  How backups work\n  skep docs guides/backups    Back up volumes',
+    'several pages are called "backups":\n  skep docs reference/backups  How backups work\n  skep docs guides/backups     Back up volumes',
   ],
   ["shpo", 'the manual has no page "shpo", but these come close:\n  skep docs shop  A shop'],
   [
@@ -207,7 +205,7 @@ skep docs routes lost-certificates
 });
 
 test.each([
-  ["c", ["changelog", "concepts/backups", "contents"]],
+  ["c", ["changelog", "contents"]],
   ["routes lost", ["lost-certificates", "lost-hosts"]],
   ["backups r", []],
 ])("skep docs %s is completed", async (typed, words) => {

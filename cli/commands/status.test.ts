@@ -223,7 +223,7 @@ describe("what is missing for production", () => {
     const lines = stdout.split("\n\n").at(-1)!.trimEnd().split("\n");
     expect([...lines.slice(0, 3), lines.at(-1)]).toEqual([
       "Missing for production (`skep docs production`):",
-      "- Backups of volumes and secrets: see `skep docs guides/backups`",
+      "- Backups of volumes and secrets: see `skep docs backups`",
       "- Notifications of problems: run `skep webhook create NAME`",
       "- An address that avoids lost hosts: see `skep docs production the-address`",
     ]);

@@ -6,7 +6,6 @@ import type { Manual, Page } from "../../shared/manual/manual.js";
 const GROUPS = [
   { heading: "Tutorials", paths: /^docs\/tutorial\// },
   { heading: "Guides", paths: /^docs\/guides\// },
-  { heading: "Concepts", paths: /^docs\/concepts\// },
   { heading: "Reference", paths: /^docs\/(?!design\/)|^(CHANGELOG|README|SECURITY)\.md$/ },
   { heading: "Design", paths: /^docs\/|^[^/]+$/ },
 ];

@@ -46,7 +46,7 @@ export function missingSafeguards(
 }
 
 function missingBackups({ backups, volumes }: ClusterSetUp): MissingSafeguard | undefined {
-  const guide = docsCommand("guides/backups");
+  const guide = docsCommand("backups");
   if (backups.Repository === undefined) {
     const content = volumes?.length === 0 ? "services and secrets" : "volumes and secrets";
     return { Kind: "backups", Message: `Backups of ${content}: see ${guide}` };

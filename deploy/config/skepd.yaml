@@ -65,7 +65,7 @@
 #task-cgroup: auto
 
 # Address on which a manager also serves the API over TCP, with TLS and client certificates.
-# See `skep docs remote-access`.
+# See `skep docs access`.
 #api: tcp://0.0.0.0:2376
 
 # Names or addresses that clients of the API over TCP use, besides those of this host, such as

@@ -1,5 +1,5 @@
 # A container image of skepd, from the Debian package in the same directory.
-# `skep docs install in-a-container` says how to build and run it.
+# `skep docs set-up in-a-container` says how to build and run it.
 FROM debian:12-slim
 COPY skep_*.deb /tmp/
 # The package has all that skepd starts. Docker runs on the host.

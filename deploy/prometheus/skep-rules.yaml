@@ -1,4 +1,4 @@
-# Alerts for hosts that Prometheus scrapes as the job "skep". `skep docs troubleshooting alerts` says what to do
+# Alerts for hosts that Prometheus scrapes as the job "skep". `skep docs monitoring-details alerts-of-prometheus` says what to do
 # about each of them.
 groups:
   - name: skep

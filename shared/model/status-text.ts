@@ -12,7 +12,7 @@ export const NO_LEADER_REMEDY =
   "Until there is a leader, tasks keep running, but none is replaced. " +
   `If the managers are gone for good, see ${docsCommand("lost-host lost-quorum")}.`;
 
-export const NO_REPOSITORY = `No repository is set up: see ${docsCommand("guides/backups")}.`;
+export const NO_REPOSITORY = `No repository is set up: see ${docsCommand("backups")}.`;
 
 export function isSilenced({ SilencedUntil }: Problem): boolean {
   return SilencedUntil !== undefined;

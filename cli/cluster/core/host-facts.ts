@@ -109,7 +109,7 @@ export function systemProblems(facts: HostFacts): string[] {
     facts.glibcMinor < GLIBC_MINOR_MIN &&
       `lacks glibc 2.${GLIBC_MINOR_MIN} or later, which Node.js needs (${system}): use a system such as Debian 12`,
     !facts.isWritable &&
-      `has a read-only /usr: run skepd in a container (${docsCommand("install in-a-container")})`,
+      `has a read-only /usr: run skepd in a container (${docsCommand("set-up in-a-container")})`,
     freeBytes < neededBytes &&
       `has ${Math.floor(freeBytes / MIB)} MiB free for /usr and /var/lib, and needs ${neededBytes / MIB} MiB: make room, or enlarge the disk`,
     format === "files" &&

@@ -11,7 +11,7 @@ const LIMITS = `
 The former key no longer opens this repository, but restic's master key has not changed.
 Anyone who has used the former key, or has it and an earlier copy of its key file, can still decrypt all backups that they can download, also future ones.
 Nodes also get the credentials of the storage: replace those, and run \`skep backup setup\` with the new ones.
-Only a new repository has a new master key: see ${docsCommand("guides/backups if-a-key-has-leaked")}.`;
+Only a new repository has a new master key: see ${docsCommand("backup-details if-a-key-has-leaked")}.`;
 
 export const rotateKeyCommand = defineCommand({
   name: "rotate-key",

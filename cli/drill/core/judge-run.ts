@@ -115,7 +115,7 @@ function judgeUrl({ isolation, run }: DrillRecord, { skipReason, url }: DrillUrl
       Cause: "requests",
       Reason: `all ${all.length} requests were answered`,
     };
-  const remedy = `apply the remedies of its services, and lead its name only to hosts that are up (${docsCommand("routes when-a-host-is-lost")})`;
+  const remedy = `apply the remedies of its services, and lead its name only to hosts that are up (${docsCommand("address")})`;
   const last = during.toSorted((a, b) => a.endedAtMs - b.endedAtMs).slice(-LAST_REQUESTS);
   const sinceMs = (last.at(-1)?.endedAtMs ?? 0) - LAST_REQUESTS_MS;
   if (last.some(({ endedAtMs, isAnswered }) => !isAnswered && endedAtMs > sinceMs))

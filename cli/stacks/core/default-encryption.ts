@@ -52,7 +52,7 @@ export function planEncryption(input: EncryptionInput): EncryptionPlan {
   const byDefault = missing.find((network) => choiceOf(network) === undefined);
   if (unable !== undefined && byDefault !== undefined)
     throw new FailedPreconditionError(
-      `network ${networkName(byDefault)} needs encryption, because host ${hostname(exposed)} has the untrusted address ${dataAddress(exposed)}, but host ${hostname(unable)} ${problemOf(unable) ?? ""}. ${ENABLE_ESP}. To trust the path between the hosts, or to allow clear text, see ${docsCommand("encryption")}`,
+      `network ${networkName(byDefault)} needs encryption, because host ${hostname(exposed)} has the untrusted address ${dataAddress(exposed)}, but host ${hostname(unable)} ${problemOf(unable) ?? ""}. ${ENABLE_ESP}. To trust the path between the hosts, or to allow clear text, see ${docsCommand("network-details encryption")}`,
     );
   if (ingress === undefined) return { networks, warnings };
   const name = ingress.Name;

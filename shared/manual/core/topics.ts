@@ -38,13 +38,13 @@ interface Place {
  * present page for users first, then a former page, and only then a design page.
  */
 export function presentPlace(asked: Place, paths: readonly string[]): Place {
-  const name = asked.name.replace(/^docs\/(.*)\.md$/, "$1");
+  const name = fullName(asked.name);
   const movedSection = placeOfFormer(`${name}#${asked.section}`);
   if (movedSection !== undefined) return movedSection;
-  const isPresent = paths.includes(asked.name) || paths.some((path) => fullName(path) === name);
-  if (isPresent) return asked;
-  const isForUsers = pathsNamed(name, paths).some((path) => USER_PAGE.test(path));
-  const movedPage = isForUsers ? undefined : placeOfFormer(name);
+  const isPresent = pathsNamed(name, paths).some(
+    (path) => fullName(path) === name || USER_PAGE.test(path),
+  );
+  const movedPage = isPresent ? undefined : placeOfFormer(name);
   if (movedPage === undefined) return { name, section: asked.section };
   return asked.section === "" ? movedPage : { name: movedPage.name, section: asked.section };
 }

@@ -141,12 +141,12 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
       ...route,
       Problems: route.State === "ready" ? [] : ["no DNS"],
     }));
-    const warning = `the routers run an old Caddy (${docsCommand("routes headers-with-underscores")})`;
+    const warning = `the routers run an old Caddy (${docsCommand("route-details headers-with-underscores")})`;
     const json = { Routes, Warnings: [warning] };
     await page.route("**/skep/v1/routes", (route) => route.fulfill({ json }));
     await page.goto(`${url}#/`);
     await see("Warning: the routers run an old Caddy");
-    expect(await page.getByRole("link", { name: "skep docs routes" }).count()).toBe(1);
+    expect(await page.getByRole("link", { name: "skep docs route-details" }).count()).toBe(1);
     await see(
       "https://shop.test shop_web 2 - - - - acme ready https://*.other.test agent 2 - - - - acme failing no DNS",
     );
@@ -176,24 +176,29 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await reviewPage(page, "many-stacks");
   });
 
-  test("the manual has working links and pictures, and a remedy leads to its section", async () => {
-    const Remedy = `use a floating IP address (${docsCommand("routes when-a-host-is-lost")})`;
+  test("the manual has working links, pictures and a search, and a remedy leads to its section", async () => {
+    // A manager of 0.5.0 names the former page.
+    const Remedy = "use a floating IP address (`skep docs floating-address`)";
     const finding = { Subject: "web", Loss: "host1", Verdict: "unchecked", Reason: "DNS", Remedy };
     const stack = { Name: "blog", Verdict: "unchecked", Losses: ["host1"], Findings: [finding] };
     const json = { At: new Date().toISOString(), Stacks: [{ ...stack, MoreFindings: 0 }] };
     await page.route("**/skep/v1/drill/stacks", (route) => route.fulfill({ json }));
     await create("blog_web", "blog");
     await page.goto(`${url}#/stacks/blog`);
-    await page.getByRole("link", { name: "skep docs routes" }).click();
-    const heading = page.getByRole("heading", { name: "When a host is lost" });
+    await page.getByRole("link", { name: "skep docs floating-address" }).click();
+    const heading = page.getByRole("heading", { name: "Use a floating IP address" });
     await eventuallyPasses(async () => expect((await heading.boundingBox())?.y).toBeCloseTo(0, -1));
 
     await page.getByRole("link", { name: "Manual", exact: true }).click();
-    await page.getByRole("link", { name: "the dashboard" }).first().click();
-    await see(/^Watch a cluster in the dashboard/);
+    await page.getByRole("link", { name: "Watch the dashboard" }).click();
+    await see(/^Monitoring: the dashboard/);
     expect(await page.evaluate("document.images[0].decode().then(() => 'shown')")).toBe("shown");
     await reviewPage(page, "manual");
-    await page.goto(`${url}#/docs/aws`);
+    await page.getByRole("searchbox", { name: "Search" }).fill("how do I change a password?");
+    await page.getByRole("link", { name: "Search the manual" }).click();
+    await see(/^The manual about .* Store passwords as secrets/);
+    await reviewPage(page, "manual-search");
+    await page.goto(`${url}#/docs/ec2-details`);
     await page.getByRole("link", { name: "This user-data" }).click();
     await see("#cloud-config");
   });

@@ -96,7 +96,8 @@ test.each(INSTALLATIONS)(
     const comparison = ["-r", "--exclude=.*", examples, "manual/deploy/examples"];
     checked(spawnSync("diff", comparison, options), "diff");
     await using skepd = await startSkepd(programs);
-    expect(skepd.skep("docs")).toMatch(/^ {2}ci +Deploy from CI$/m);
+    expect(skepd.skep("docs")).toMatch(/^ {2}releases +Deploy from CI/m);
+    expect(skepd.skep("docs", "password")).toMatch(/^skep docs secrets\n/);
     expect(skepd.skep("docs", "lost-host", "lost-quorum")).toContain("--force-new-cluster");
     skepd.skep("swarm", "init");
     skepd.skep(

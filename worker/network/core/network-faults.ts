@@ -5,7 +5,7 @@ import { docsCommand } from "../../../shared/model/docs-command.js";
 export function missingAddressFault(address: string): NetworkFault {
   return {
     Cause: `has no interface with the address ${address}, to which the other nodes send`,
-    Remedy: `Give the host that address again, or name its new one: see ${docsCommand("lost-host a-host-has-a-new-address")}.`,
+    Remedy: `Give the host that address again, or name its new one: see ${docsCommand("host-details a-host-has-a-new-address")}.`,
   };
 }
 

@@ -1,5 +1,5 @@
 # Keeps a floating IP of Hetzner Cloud at a healthy router. UNTRIED: it has never run against Hetzner.
-# See `skep docs address-job`.
+# See `skep docs address-details address-jobs`.
 name: hetzner
 
 services:

@@ -1,5 +1,5 @@
 # Keeps A and AAAA records at the healthy routers, on a DNS server that takes updates (RFC 2136).
-# See `skep docs address-job`.
+# See `skep docs address-details address-jobs`.
 name: rfc2136
 
 services:

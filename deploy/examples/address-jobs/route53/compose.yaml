@@ -1,5 +1,5 @@
 # Keeps A and AAAA records at the healthy routers, in Amazon Route 53.
-# See `skep docs address-job`.
+# See `skep docs address-details address-jobs`.
 name: route53
 
 services:

@@ -50,11 +50,11 @@ export function judgeImage(
     return unchecked(
       "image",
       `no manager that is left has the image ${name}, and ${To} may lack it`,
-      `deploy or push the image again, until \`skep image ls\` shows several copies (${docsCommand("images")})`,
+      `deploy or push the image again, until \`skep image ls\` shows several copies (${docsCommand("image-details")})`,
     );
   }
   if (isInRegistry(template) && !isLostHost(loss, registryOf(image))) return undefined;
-  const remedy = `run \`skep image push --from ${From} ${name}\`, and use ${STORE_HOST}/${storeNameOf(name)} without a pull policy; or put the image on the other hosts (${docsCommand("images")})`;
+  const remedy = `run \`skep image push --from ${From} ${name}\`, and use ${STORE_HOST}/${storeNameOf(name)} without a pull policy; or put the image on the other hosts (${docsCommand("image-details")})`;
   const lack = `${To} ${Lacking.includes(To) ? "lacks" : "may lack"} the image ${name}`;
   if (containerOptions(template.ContainerSpec).pull !== "never")
     return unchecked("image", `${lack}, and no registry is known to give it then`, remedy);

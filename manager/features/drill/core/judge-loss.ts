@@ -51,7 +51,7 @@ export function* judgeLoss(
     yield;
   }
   for (const { Address, Outcome, Reason } of Addresses) {
-    const remedy = `let another router take it over (${docsCommand("floating-address")}, ${docsCommand("address-job")})`;
+    const remedy = `let another router take it over (${docsCommand("address use-a-floating-ip-address")}, ${docsCommand("address-details address-jobs")})`;
     const address: Observation =
       Outcome === "lost"
         ? staysDown("address", Reason, remedy)
@@ -106,6 +106,6 @@ function judgeDns({ before }: SimulatedLoss): Observation | undefined {
   return unchecked(
     "dns",
     "the names of routes may still lead visitors to the lost host",
-    `use a floating IP address or an address job (${docsCommand("routes when-a-host-is-lost")}); test a load balancer with \`skep drill --live NODE\``,
+    `use a floating IP address or an address job (${docsCommand("address")}); test a load balancer with \`skep drill --live NODE\``,
   );
 }

@@ -38,7 +38,7 @@ export function judgeFolders(
   return unchecked(
     "bind-mount",
     `it reads ${folders} of its host, and other hosts may lack that`,
-    `use a config, or a relative path, which \`skep deploy\` ships to every host (${docsCommand("stacks")})`,
+    `use a config, or a relative path, which \`skep deploy\` ships to every host (${docsCommand("deploy-details")})`,
   );
 }
 

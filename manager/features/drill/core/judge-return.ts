@@ -62,7 +62,7 @@ export function judgeReturn(
       LostWrites: Math.round(restore.ageMs) * NS_PER_MS,
       Cause: "recovery",
       Reason: `${start} from a backup (${times.join(", ")}); ${restore.outlook}`,
-      Remedy: `${ADD_STANDBY}; or ${KEEP_DATA}; or back it up more often (${docsCommand("guides/backups")})`,
+      Remedy: `${ADD_STANDBY}; or ${KEEP_DATA}; or back it up more often (${docsCommand("backups")})`,
     };
   if (takesOver)
     return { ...outage, ...judgeTakeover(loss, facts, `${start} from its standby`, times) };

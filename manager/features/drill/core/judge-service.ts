@@ -102,7 +102,7 @@ function judgeRemainder(
       return unchecked(
         "volume",
         `${keeps}, but nothing says that they have the data of the lost volume ${someOf(own)}`,
-        `if its tasks replicate their data, give it the label skep.volumes.replicated=true (${docsCommand("availability")}); otherwise see ${docsCommand("uploads")}`,
+        `if its tasks replicate their data, give it the label skep.volumes.replicated=true (${docsCommand("task-details the-minimum-of-ready-tasks")}); otherwise see ${docsCommand("data")}`,
       );
     const hasVolumes = writableVolumes(template).length > 0;
     const missing = hasVolumes ? missingEvidence(loss.before, service, loss.nodes) : undefined;
@@ -110,7 +110,7 @@ function judgeRemainder(
       return unchecked(
         "volume",
         `${keeps}, but they may lack the lost data: ${missing}`,
-        `run three replicas, with a readiness check that passes only when a replica has caught up (${docsCommand("availability")})`,
+        `run three replicas, with a readiness check that passes only when a replica has caught up (${docsCommand("task-details the-minimum-of-ready-tasks")})`,
       );
     const Reason = `${keeps}, and needs ${minimum}${change}`;
     return { Verdict: "survives", Cause: former ? "primary" : "minimum", Reason };
@@ -119,14 +119,14 @@ function judgeRemainder(
     return unchecked(
       "not-replaced",
       `${keeps}, and has no minimum that says if that is enough; ${unreplaced.Reason}`,
-      `declare how many tasks it needs with x-min-available (${docsCommand("availability")}), or ${unreplaced.Remedy ?? ""}`,
+      `declare how many tasks it needs with x-min-available (${docsCommand("task-details the-minimum-of-ready-tasks")}), or ${unreplaced.Remedy ?? ""}`,
     );
   if (writableVolumes(template).length === 0 && former === undefined) return undefined;
   const majority = Math.floor((service.frame.Mode?.Replicated?.Replicas ?? left + 1) / 2) + 1;
   return unchecked(
     "no-minimum",
     `${keeps}, but nothing says that the lost data is replicated, or how many it needs${change}`,
-    `if its tasks replicate their data, declare how many it needs, such as \`x-min-available: ${majority}\` for a majority (${docsCommand("availability")}); otherwise see ${docsCommand("uploads")}`,
+    `if its tasks replicate their data, declare how many it needs, such as \`x-min-available: ${majority}\` for a majority (${docsCommand("task-details the-minimum-of-ready-tasks")}); otherwise see ${docsCommand("data")}`,
   );
 }
 
@@ -147,7 +147,7 @@ function belowMinimum(
   return staysDown(
     "minimum",
     `${reason}; ${unreplaced.Reason}`,
-    `run more than ${minimum} tasks on hosts that are not lost together, with max_replicas_per_node: 1 (${docsCommand("availability")})`,
+    `run more than ${minimum} tasks on hosts that are not lost together, with max_replicas_per_node: 1 (${docsCommand("task-details the-minimum-of-ready-tasks")})`,
   );
 }
 
@@ -199,7 +199,7 @@ function whyNotReplaced(
       return staysDown(
         "placement",
         `${Name} finds no node`,
-        `add a host that fits, or relax its placement or reservations (${docsCommand("placement")})`,
+        `add a host that fits, or relax its placement or reservations (${docsCommand("task-details placement")})`,
       );
     case "stops":
       return loss.hasQuorum
@@ -246,7 +246,7 @@ function waitsForVolumes(
     return staysDown(
       "volume",
       reason,
-      `${ADD_STANDBY}; or ${KEEP_DATA}; or let it return from a backup with recover_after (${docsCommand("guides/backups")})`,
+      `${ADD_STANDBY}; or ${KEEP_DATA}; or let it return from a backup with recover_after (${docsCommand("backups")})`,
     );
   const recovery = hasQuorum ? recoveryOf(after, key) : undefined;
   if (recovery?.kind !== "waits")
@@ -260,7 +260,7 @@ function waitsForVolumes(
   return staysDown(
     "volume",
     `${reason}; its recovery would fail: ${recovery.reason}`,
-    `meet the conditions of a recovery (${docsCommand("concepts/backups when-a-host-is-lost")})`,
+    `meet the conditions of a recovery (${docsCommand("backup-details automatic-recovery")})`,
   );
 }
 

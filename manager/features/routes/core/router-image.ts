@@ -17,7 +17,7 @@ export const IMAGE_RECORD = { kind: "router-image", key: "default", facts: {} } 
 
 const FORMER_IMAGE_WARNING =
   `the routers run ${FORMER_ROUTER_IMAGE}, which is open to a denial of service over TLS without a login (CVE-2026-32283). ` +
-  `Skep has not updated them, because the newer Caddy drops request headers that have an underscore in their name (${docsCommand("routes headers-with-underscores")}). ` +
+  `Skep has not updated them, because the newer Caddy drops request headers that have an underscore in their name (${docsCommand("route-details headers-with-underscores")}). ` +
   `If no application needs such headers, run \`skep router update --image ${DEFAULT_ROUTER_IMAGE}\``;
 
 export function routerImage(view: StoreView): string {

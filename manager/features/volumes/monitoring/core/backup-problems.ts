@@ -112,7 +112,7 @@ function missingRepository(sources: readonly Source[]): BackupFinding {
     subject: REPOSITORY,
     severity: "warning",
     cause: `No repository is set up, so no backups are taken of ${named.join(", ")}${more}`,
-    remedy: `Run \`skep backup setup --password-file FILE REPOSITORY\`. See ${docsCommand("guides/backups")}.`,
+    remedy: `Run \`skep backup setup --password-file FILE REPOSITORY\`. See ${docsCommand("backups")}.`,
     stacks: stacksOf(sources),
   };
 }

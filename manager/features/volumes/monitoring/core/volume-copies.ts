@@ -50,7 +50,7 @@ function findingOf(view: StoreView, volume: Volume): Finding<"volume.copies"> | 
       `If the copy on ${first.hostname} has that data, run ${move}\`skep volume revert ${choice}\`. ` +
       `If it has the data of another replica, run \`skep volume assign ${choice} SLOT\`, where SLOT is that replica's SERVICE.NUMBER. ` +
       `If no service needs it, run \`skep volume rm ${choice}\`. ` +
-      `\`skep volume ls\` shows all copies. See ${docsCommand("volumes a-copy-whose-owner-is-unknown")}.`,
+      `\`skep volume ls\` shows all copies. See ${docsCommand("volume-details a-copy-whose-owner-is-unknown")}.`,
     stacks: [...new Set(stacks.filter((stack) => stack !== undefined))],
   };
 }

@@ -26,7 +26,7 @@ export function findExpiringRoot({
       subject: { Type: "cluster", Name: "root" },
       severity: leftMs < ROOT_CRITICAL_MS ? "critical" : "warning",
       cause: `The cluster's root certificate ${describeExpiry(rootNotAfterMs, nowMs)}`,
-      remedy: `${action} See ${docsCommand("root-certificate")}.`,
+      remedy: `${action} See ${docsCommand("security-details replace-the-root-certificate")}.`,
     },
   ];
 }

@@ -114,7 +114,7 @@ function describeAbsent(
 function adviseManagerAddress(node: Node, managers: readonly Node[]): string {
   const address = managers[0]?.manager?.address;
   if (managers.length > 1 || node.manager !== undefined || !address) return "";
-  return ` If the manager's address ${address} is new, follow ${docsCommand("lost-host a-host-has-a-new-address")}.`;
+  return ` If the manager's address ${address} is new, follow ${docsCommand("host-details a-host-has-a-new-address")}.`;
 }
 
 /**

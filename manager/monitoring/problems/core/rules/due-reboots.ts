@@ -20,7 +20,7 @@ export function findDueReboots({ nowMs, view }: Pick<RuleInput, "nowMs" | "view"
     subject: { Type: "node", Name: nodeHostname(node) },
     severity: "warning",
     cause: `Host ${nodeHostname(node)} has needed a reboot since ${dueSince(node).slice(0, "YYYY-MM-DD".length)}, to apply upgrades of its packages`,
-    remedy: `Run \`skep cluster reboot ${argumentOf(node)}\` on the machine from which you set up the cluster. If you set it up by hand, follow ${docsCommand("reboot work-on-one-host")}.`,
+    remedy: `Run \`skep cluster reboot ${argumentOf(node)}\` on the machine from which you set up the cluster. If you set it up by hand, follow ${docsCommand("maintenance work-on-one-host")}.`,
   }));
 }
 

@@ -54,7 +54,7 @@ export function findExposedNetworks({ view }: RuleInput): CoreFinding[] {
       subject: { Type: "network", Name: name },
       severity: "warning",
       cause: `Network ${name} is not encrypted, and its traffic crosses the untrusted address ${underlayAddress(exposed)} of host ${nodeHostname(exposed)}`,
-      remedy: `${howToEncrypt(view, network)} If the path between the hosts is private, see ${docsCommand("encryption trusted-addresses")}.`,
+      remedy: `${howToEncrypt(view, network)} If the path between the hosts is private, see ${docsCommand("network-details trusted-addresses")}.`,
       ...(stack !== undefined && { stacks: [stack] }),
     });
   }

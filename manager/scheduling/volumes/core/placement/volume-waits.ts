@@ -77,7 +77,7 @@ function describeReturn(view: StoreView, volume: Volume, kept: VolumeCopy): stri
 }
 
 export function describeUndecided({ hostname, name }: VolumeCopy): string {
-  const page = docsCommand("volumes a-copy-whose-owner-is-unknown");
+  const page = docsCommand("volume-details a-copy-whose-owner-is-unknown");
   return `the copy of volume "${name}" on ${hostname} may have the data of another replica: see ${page}`;
 }
 

@@ -98,7 +98,7 @@ function describeNoBackup(view: StoreView, volume: Volume): string[] {
     isDown(currentNode(view, volume)) &&
     tasksOfVolume(view, volume).some(({ desired }) => shouldRun(desired));
   if (!isAwaited || isReplica(view, volume)) return volume.policy ? [fact] : [];
-  const page = docsCommand("volumes when-the-node-is-not-available");
+  const page = docsCommand("volume-details when-the-node-is-not-available");
   return [
     `${fact}; if its node does not return, see ${page}. With \`x-standby: true\`, a volume outlasts its node`,
   ];
