@@ -5,8 +5,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path/posix";
 
-/** The example of the shop includes a recipe. */
-const FIRST_PATHS = ["README.md", "docs", "deploy/examples", "deploy/recipes"];
+const FIRST_PATHS = ["README.md", "docs", "deploy/examples"];
 
 const LINKED_PATH = /(?<=\]\()(?!https?:)[^)#]+/g;
 

@@ -1,14 +1,10 @@
-/** `skep add`: writes the files of a recipe, such as a replicated database, into the project, or updates them. */
-import { fileURLToPath } from "node:url";
-
+/** `skep add`: gives the project a replicated database, or converts its copy of the recipe. */
 import { defineCommand, ONE_ARGUMENT } from "../command.js";
+import { UsageError } from "../errors.js";
 import { words } from "../flags/completion-sources.js";
+import { text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
-import { recipeNamed, RECIPES } from "../recipes/recipes.js";
 import { chosenFiles, FILE_FLAGS } from "../stacks/file-flags.js";
-
-/** The code of the bundled `skep` is one level below the bundle's folder. */
-const RECIPE_FOLDERS = new URL("../recipes/", import.meta.url);
 
 const { profile: _profile, ...FLAGS } = FILE_FLAGS;
 
@@ -17,25 +13,25 @@ export const addCommand = defineCommand({
   summary: "Add a PostgreSQL that survives the loss of a host to the project",
   synopsis: "[OPTIONS] postgres",
   arguments: ONE_ARGUMENT,
-  completion: words(...RECIPES.map(({ name }) => name)),
+  completion: words("postgres"),
   flags: {
     ...FLAGS,
+    service: text("Service to replace or to add (default: the project's own PostgreSQL, or db)"),
     update: toggle(
-      "Merge what is new in the recipe into the project's copy, and keep your changes",
+      "Replace the project's copy of the recipe with a few lines, and keep its settings",
     ),
   },
   async run(context, { flags, args: [name = ""] }) {
-    const request = {
-      recipe: recipeNamed(name),
-      choice: chosenFiles(flags, context.env),
-      recipes: fileURLToPath(RECIPE_FOLDERS),
-    };
+    if (name !== "postgres") throw new UsageError(`there is no recipe "${name}": choose postgres`);
+    const choice = chosenFiles(flags, context.env);
     if (flags.update === true) {
-      const { updateRecipe } = await import("../recipes/update-recipe.js");
-      await updateRecipe(context, request);
+      if (flags.service !== undefined)
+        throw new UsageError("--update keeps the name of the service, so it takes no --service");
+      const { convertCopies } = await import("../recipes/convert-copy.js");
+      convertCopies(context, choice);
     } else {
       const { addRecipe } = await import("../recipes/add-recipe.js");
-      await addRecipe(context, request);
+      addRecipe(context, choice, flags.service);
     }
   },
 });

@@ -29,6 +29,7 @@ export const deployCommand = defineCommand({
     const { checkRecipes } = await import("../recipes/check-recipes.js");
     const { checkRenamedStack, checkStackName } = await import("../stacks/check-stack-name.js");
     const { buildStack, deploy } = await import("../stacks/deploy.js");
+    const { withDeployedRecipes } = await import("../recipes/deployed-recipes.js");
     const { readProject } = await import("../stacks/read-project.js");
     const { fullReport } = await import("../stacks/releases/reports.js");
     const { withRollbackGuard } = await import("../stacks/releases/rollback-guard.js");
@@ -39,7 +40,8 @@ export const deployCommand = defineCommand({
       checkRecipes(context, project.composePaths, flags);
       if (argument !== undefined) await checkStackName(context, project, flags);
       if (stackName === undefined) await checkRenamedStack(context, project, flags);
-      const built = await buildStack(context, project, flags);
+      const compared = await withDeployedRecipes(context.client, project, flags);
+      const built = await buildStack(context, compared, flags);
       await deploy(context, built, fullReport(context, flags), attempt);
     });
   },

@@ -1,67 +1,50 @@
-import {
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { lstatSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
 import { ProjectFolder } from "../../test/project-folder.js";
-import { add, filesOf, projectOfFirstRelease, readText } from "../../test/recipe-project.js";
-import { loadProject } from "../stacks/project.js";
-import { recipeNamed } from "./recipes.js";
+import { add, filesOf, projectOfFirstRelease, stackOf } from "../../test/recipe-project.js";
 
-const WEB = "services:\n  web: { image: 'web:${TAG:?}', depends_on: [db] }\n";
+const WEB = "services:\n  web: { image: web, depends_on: [db] }\n";
+const WITH_DATABASE = WEB.replace("  web", "  db:\n    x-postgres: true\n  web");
 
-function servicesOf({ path: folder }: ProjectFolder): string[] {
-  const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
-  const source = { ...reading, folder, env: { TAG: "1" }, stackName: undefined, readText };
-  const { serviceKeys, warnings } = loadProject(source, []);
-  expect(warnings.filter((line) => !line.startsWith("Reading"))).toEqual([]);
-  return serviceKeys.toSorted();
+function published(image: string): string {
+  return `services:
+  app: { image: "ghcr.io/maker/app:postgresql-latest" }
+  rest: { image: postgrest/postgrest }
+  sql: { image: "${image}", environment: { POSTGRES_PASSWORD: secret } }\n`;
 }
 
-test("a project gets the recipe once, and a repetition completes it", async () => {
-  using folder = new ProjectFolder({ "compose.yaml": WEB });
-  await add(folder);
-  expect(servicesOf(folder)).toEqual(["db", "db-etcd", "web"]);
-  expect(await add(folder)).toContain("The project already has postgres.");
-  rmSync(join(folder.path, "postgres/compose.yaml"));
-  expect(await add(folder)).toMatch(/^Created .*postgres.compose.yaml\n\n/);
-  expect(readText(folder.composeFile)).toBe(`include:\n  - postgres/compose.yaml\n\n${WEB}`);
-});
-
-test("a repetition keeps the user's changes", async () => {
-  using folder = new ProjectFolder({ "compose.yaml": WEB });
-  await add(folder);
-  folder.write("postgres/setup.sql", "-- mine\n");
-  expect(await add(folder)).toContain("The project already has postgres.");
-  expect(readText(join(folder.path, "postgres/setup.sql"))).toBe("-- mine\n");
-});
-
-test("an earlier copy is left to an update", async () => {
-  using folder = projectOfFirstRelease();
-  const before = filesOf(folder);
-  await expect(add(folder)).rejects.toThrow("run `skep add postgres --update");
-  expect(filesOf(folder)).toEqual(before);
-});
-
-test("a folder without a project gets a Compose file", async () => {
-  using folder = new ProjectFolder({ "README.md": "" });
-  await add(folder);
-  expect(servicesOf(folder)).toEqual(["db", "db-etcd"]);
-});
-
-test("the instructions suit drivers that require TLS by default, and ask for three managers", async () => {
+test("a project gets two lines, once", async () => {
   using folder = new ProjectFolder({ "compose.yaml": WEB });
   const output = await add(folder);
-  expect(output).toContain("PGSSLMODE: disable");
+  expect(output).toContain("sslmode=disable");
   expect(output).toContain("three managers");
+  expect(await add(folder)).toBe("The service db already has x-postgres.\n");
+  expect(filesOf(folder, ".")).toEqual({ "compose.yaml": WITH_DATABASE });
+});
+
+test("a folder without a project gets a Compose file, and the service the chosen name", async () => {
+  using folder = new ProjectFolder({ "README.md": "" });
+  expect(await add(folder, "--service=sql")).toContain(`{{secret "sql_password"}}@sql:5432/app`);
+  expect(stackOf(folder).services.map(({ name }) => name)).toEqual(["sql", "sql-etcd"]);
+});
+
+test("a project whose variables are not set yet gets the recipe", async () => {
+  using folder = new ProjectFolder({
+    "compose.yaml": `${published("postgres:${TAG:?}")}  other: { image: a, platform: "\${CPU:-}" }`,
+  });
+  expect(await add(folder)).toContain("replaces sql with three members");
+});
+
+test("the PostgreSQL of a published file is replaced in a second file", async () => {
+  using folder = new ProjectFolder({ "compose.yaml": published("postgres:16-alpine") });
+  expect(await add(folder, "-c", "compose.yaml", "-c", "skep.yaml")).toMatch(/^Created skep.yaml/);
+  expect(filesOf(folder, ".")).toEqual({
+    "compose.yaml": published("postgres:16-alpine"),
+    "skep.yaml": "services:\n  sql:\n    x-postgres: true\n",
+  });
 });
 
 test("the Compose file keeps its encoding, its mode and its link", async () => {
@@ -71,31 +54,29 @@ test("the Compose file keeps its encoding, its mode and its link", async () => {
   writeFileSync(real, encoded(WEB), { mode: 0o600 });
   symlinkSync(real, folder.composeFile);
   await add(folder);
-  expect(readFileSync(real)).toEqual(encoded(`include:\n  - postgres/compose.yaml\n\n${WEB}`));
+  expect(readFileSync(real)).toEqual(encoded(WITH_DATABASE));
   expect(statSync(real).mode & 0o777).toBe(0o600);
   expect(lstatSync(folder.composeFile).isSymbolicLink()).toBe(true);
 });
 
-test.each([
-  [
-    { "compose.yaml": "services: { db: { image: db, profiles: [dev] } }" },
-    "already has service db",
-  ],
-  [
-    { "compose.yaml": "include: [a.yaml]", "a.yaml": "services: { db: { image: db } }" },
-    "already has service db",
-  ],
-  [{ "postgres/compose.yaml": "mine" }, "exists and differs"],
-  [{ postgres: "a file" }, "cannot add postgres"],
-  [{ "compose.yaml": "services: [" }, "compose.yaml"],
-])("%j is refused, and nothing is written", async (files, cause) => {
-  using folder = new ProjectFolder({ "compose.yaml": WEB, ...files });
-  const before = readdirSync(folder.path, { recursive: true });
-  await expect(add(folder)).rejects.toThrow(cause);
-  expect(readdirSync(folder.path, { recursive: true })).toEqual(before);
-  for (const [path, text] of Object.entries(folder.files)) expect(readText(path)).toBe(text);
+test("a copy is left to its conversion", async () => {
+  using folder = projectOfFirstRelease();
+  expect(await add(folder)).toMatch(/^failed: .*run `skep add postgres --update/);
 });
 
-test("an unknown recipe names the known ones", () => {
-  expect(() => recipeNamed("../lab")).toThrow('there is no recipe "../lab": choose postgres');
+test.each([
+  ["services: { db: { image: mariadb } }", [], "already has a service db"],
+  ["services: { db: { image: mariadb } }", ["--service=db"], "lacks what mariadb adds"],
+  ["services: { a: { image: postgres }, b: { image: postgres } }", [], "a and b run PostgreSQL"],
+  [published("postgres:18"), [], "cannot load the data of a later release"],
+  [published("supabase/postgres:15.8"), [], "keep the service, and give its volume `x-standby"],
+  [WEB, ["--service=a b"], "no name of a service"],
+  [WEB, ["--update"], "leave out --update"],
+  ["services: [", [], "compose.yaml"],
+])("%j with %j is refused, and nothing is written", async (text, flags, cause) => {
+  using folder = new ProjectFolder({ "compose.yaml": text });
+  const output = await add(folder, ...flags);
+  expect(output).toMatch(/^failed: /);
+  expect(output).toContain(cause);
+  expect(filesOf(folder, ".")).toEqual({ "compose.yaml": text });
 });

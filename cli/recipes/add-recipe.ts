@@ -1,88 +1,117 @@
-/** Copies a recipe into a project, and includes it. It checks before it writes, and replaces no file of a recipe. */
+/** Writes `x-postgres` into a project: for the project's own PostgreSQL, or for a new service. */
 import { existsSync, readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 
-import { encodingOf } from "../../shared/text-file.js";
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { docsCommand } from "../../shared/model/docs-command.js";
+import { decodeText, encodingOf } from "../../shared/text-file.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
+import { entryOf, textOf } from "../stacks/core/yaml-tree.js";
+import type { FileChoice } from "../stacks/find-files.js";
+import { RecipeError } from "../stacks/postgres/expand.js";
+import { isServerImage } from "../stacks/postgres/images.js";
+import { loadProject } from "../stacks/project.js";
 import { shownPath } from "../stacks/project-files.js";
-import { withInclude } from "./add-include.js";
-import { warnOfIgnoredFiles } from "./git-files.js";
-import { surveyProject } from "./project-survey.js";
-import { encode, readIfExists, writeWhole } from "./project-text.js";
-import { isCopy, recordOf, recordPathOf, updateCommand } from "./recipe-copy.js";
-import { formatRecord, hasSameFiles, type RecipeRecord } from "./recipe-record.js";
-import {
-  checkRequest,
-  explainFileError,
-  type RecipeContext,
-  type RecipeRequest,
-} from "./recipe-request.js";
-import { checkNotNewer, shippedRecord } from "./shipped-recipe.js";
+import { POSTGRES_KEY } from "../stacks/schema/postgres.js";
+import { withKey } from "./insert-key.js";
+import { type RecipeContext, type Survey, surveyProject } from "./project-survey.js";
+import { encode, explainFileError, writeWhole } from "./project-text.js";
+import { updateCommand } from "./recipe-copy.js";
 
-/** @throws UsageError, ComposeFileError, BadValueError */
-export async function addRecipe(context: RecipeContext, request: RecipeRequest): Promise<void> {
-  checkRequest(request);
-  const { choice, recipe, recipes } = request;
-  const { name } = recipe;
-  const entry = `${name}/compose.yaml`;
-  const { file, folder, isIncluded, taken } = surveyProject(context, choice, entry, recipes);
-  if (taken.length > 0)
+const GUIDE = `${docsCommand("guides/postgres")} covers settings, backups and failures.`;
+
+/** @param chosen the name of the service @throws UsageError, ComposeFileError, BadValueError */
+export function addRecipe(context: RecipeContext, choice: FileChoice, chosen?: string): void {
+  const survey = surveyProject(context, choice);
+  const [copy] = survey.copies;
+  if (copy !== undefined && chosen === undefined)
     throw new UsageError(
-      `the project already has ${taken.join(" and ")}, which would be merged with that of the recipe: remove or rename it. ${recipe.ifTaken}`,
+      `the project has a copy of the recipe in ${shownPath(copy)}: to replace it with a few lines, run \`${updateCommand(choice)}\``,
     );
-  const shipped = shippedRecord(recipe, recipes);
-  const copy = join(folder, name);
-  try {
-    const changes = missingFiles(request, shipped, copy);
-    if (!isIncluded) changes.set(file, including(file, entry));
-    for (const [path, content] of changes) {
-      const verb = existsSync(path) ? "Changed" : "Created";
-      writeWhole(path, content);
-      printLine(context.stdout, `${verb} ${shownPath(resolve(path))}`);
-    }
-    if (changes.size === 0) printLine(context.stdout, `The project already has ${name}.`);
-  } catch (error) {
-    throw explainFileError(`cannot add ${name}`, error);
+  const key = chosen ?? serviceOf(survey);
+  if (!/^[a-z0-9][\w.-]*$/i.test(key)) throw new UsageError(`"${key}" is no name of a service`);
+  const service = survey.services.get(key);
+  if (entryOf(service, POSTGRES_KEY) !== undefined) {
+    printLine(context.stdout, `The service ${key} already has ${POSTGRES_KEY}.`);
+    return;
   }
-  printLine(context.stdout, `\n${recipe.usage}`);
-  await warnOfIgnoredFiles(context, copy, shipped);
+  // The first file may be that of the application's makers, which stays as it is.
+  const file = survey.paths.at(-1) ?? "";
+  try {
+    const content = withRecipe(file, key);
+    checkProject(context, { choice: { ...choice, files: survey.paths }, key, file, content });
+    const verb = existsSync(file) ? "Changed" : "Created";
+    writeWhole(file, content);
+    printLine(context.stdout, `${verb} ${shownPath(resolve(file))}\n`);
+  } catch (error) {
+    throw explainFileError("cannot add postgres", error);
+  }
+  printLine(context.stdout, service === undefined ? usageOfNew(key) : usageOfOwn(key));
 }
 
-/**
- * The record comes first, so that an interrupted command leaves a copy that a repetition recognizes.
- * @throws UsageError if the folder has another version of the recipe, or other files with its names
- */
-function missingFiles(
-  { choice, recipe }: RecipeRequest,
-  shipped: RecipeRecord,
-  copy: string,
-): Map<string, Buffer> {
-  const record = recordOf(copy, recipe);
-  if (record !== undefined) checkNotNewer(record, shipped, copy);
-  const isCurrent = record !== undefined && !record.unfinished && hasSameFiles(record, shipped);
-  const files = new Map<string, Buffer>();
-  if (!isCurrent) files.set(recordPathOf(copy), Buffer.from(formatRecord(shipped)));
-  for (const [name, text] of Object.entries(shipped.files)) {
-    const path = join(copy, name);
-    if (!existsSync(path)) files.set(path, Buffer.from(text));
-    else if (!isCurrent && readIfExists(path) !== text) {
-      const remedy = isCopy(copy, recipe)
-        ? `to merge this version of the recipe into it, run \`${updateCommand(recipe, choice)}\``
-        : "move it away";
-      throw new UsageError(`${shownPath(path)} exists and differs from the recipe: ${remedy}`);
-    }
-  }
-  return files;
+function serviceOf({ services }: Survey): string {
+  const keys = [...services.keys()];
+  const added = keys.find((key) => entryOf(services.get(key), POSTGRES_KEY) !== undefined);
+  const servers = keys.filter((key) =>
+    isServerImage(textOf(entryOf(services.get(key), "image")) ?? ""),
+  );
+  if (servers.length > 1)
+    throw new UsageError(`${servers.join(" and ")} run PostgreSQL: choose one with --service`);
+  const key = servers[0] ?? added;
+  if (key === undefined && services.has("db"))
+    throw new UsageError(
+      "the project already has a service db: name a new service with --service, or name db if it runs PostgreSQL",
+    );
+  return key ?? "db";
 }
 
 /** The new content of the Compose file, in its own encoding. */
-function including(file: string, entry: string): Buffer {
-  if (!existsSync(file)) return Buffer.from(`include:\n  - ${entry}\n`);
-  const bytes = readFileSync(file);
+function withRecipe(file: string, key: string): Buffer {
+  const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
   const encoding = encodingOf(bytes, file);
-  const text = withInclude(new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes), entry);
+  const path = ["services", key, POSTGRES_KEY];
+  const text = withKey(new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes), path);
   if (text === undefined)
-    throw new UsageError(`add ${entry} to \`include\` in ${file} by hand, and repeat the command`);
+    throw new UsageError(`add \`${POSTGRES_KEY}: true\` to services.${key} in ${file} by hand`);
   return encode(text, encoding);
+}
+
+interface Edit {
+  readonly choice: FileChoice;
+  readonly key: string;
+  readonly file: string;
+  readonly content: Buffer;
+}
+
+/** Only what is wrong with the database is refused, because the project may still lack its variables. */
+function checkProject(context: RecipeContext, { choice, content, file, key }: Edit): void {
+  const readText = (path: string): string =>
+    resolve(path) === resolve(file) ? decodeText(content, file) : context.readText(path);
+  const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
+  try {
+    loadProject({ ...choice, ...reading, stackName: undefined, service: key, readText }, []);
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+    if (error instanceof RecipeError) throw error;
+  }
+}
+
+function usageOfNew(key: string): string {
+  return `Give each service that uses the database these settings, in the form that its driver expects:
+
+    environment:
+      DATABASE_URL: 'postgres://app:{{secret "${key}_password"}}@${key}:5432/app?sslmode=disable'
+    secrets: [${key}_password] # the password is also in /run/secrets/${key}_password
+    depends_on:
+      ${key}: { condition: service_healthy }
+
+A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster with at least three managers.
+${GUIDE}`;
+}
+
+function usageOfOwn(key: string): string {
+  return `The next \`skep deploy\` replaces ${key} with three members, on a cluster with at least three managers. They keep its name, user,
+database and password, so the application needs no change. The database is down while its data moves in, and the former
+volume stays. \`skep deploy --plan\` shows the steps. ${GUIDE}`;
 }

@@ -1,4 +1,4 @@
-/** Reads and writes the text files of a project, which keep their encodings, line ends, modes and links. */
+/** Reads and writes the text files of a project, which keep their encodings, modes and links. */
 import {
   chmodSync,
   closeSync,
@@ -17,19 +17,18 @@ import { dirname } from "node:path";
 
 import { MIB } from "../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import { decodeText, encodingOf } from "../../shared/text-file.js";
+import { decodeText, type encodingOf } from "../../shared/text-file.js";
+import { BadValueError } from "../errors.js";
 import { shownPath } from "../stacks/project-files.js";
 
 /**
  * Marks a file that is being written. A repeated command replaces such a file if an interruption
  * has left it.
  */
-export const TEMPORARY_SUFFIX = ".skep-new";
+const TEMPORARY_SUFFIX = ".skep-new";
 
 /** A recipe's files have a few KiB, whereas a dump in their directory may not fit into the memory. */
 const SEARCHED_BYTES_MAX = MIB;
-
-const BYTE_ORDER_MARK = "\uFEFF";
 
 /**
  * @returns the text without a byte-order mark, in which each line ends with `\n`
@@ -58,20 +57,6 @@ export function readForSearch(path: string): string {
   }
 }
 
-/**
- * Encodes `text` with the encoding and the line ends of the existing file. A script always gets
- * UTF-8 and plain line ends, because Linux runs it only in that form.
- */
-export function inFormOf(path: string, text: string): Buffer {
-  if (text.startsWith("#!") || !existsSync(path)) return Buffer.from(text);
-  const bytes = readFileSync(path);
-  const encoding = encodingOf(bytes, shownPath(path));
-  const former = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
-  const start = former.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : "";
-  const lineEnd = /\r?\n/.exec(former)?.[0] ?? "\n";
-  return encode(start + text.replaceAll("\n", lineEnd), encoding);
-}
-
 export function encode(text: string, encoding: ReturnType<typeof encodingOf>): Buffer {
   const bytes = Buffer.from(text, encoding === "utf-8" ? "utf8" : "utf16le");
   return encoding === "utf-16be" ? bytes.swap16() : bytes;
@@ -96,4 +81,10 @@ export function writeWhole(path: string, content: Buffer): void {
   }
   if (former !== undefined) chmodSync(temporary, former.mode);
   renameSync(temporary, target);
+}
+
+/** Turns the error of a system call into an error for the user, and returns other errors unchanged. */
+export function explainFileError(summary: string, error: unknown): unknown {
+  if (!(error instanceof Error && "syscall" in error)) return error;
+  return new BadValueError(`${summary}: ${error.message}`, { cause: error });
 }

@@ -1,56 +1,54 @@
-/** A project's copy of a recipe: where it is, which version it has, and whether an update has left work. */
-import { existsSync } from "node:fs";
+/** A copy of the recipe, as `skep add postgres` wrote it into projects up to 0.5.0. */
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-
-import isGreater from "semver/functions/gt.js";
 
 import { shellWord } from "../../shared/core/shell-word.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { conflictLine, UNRESOLVED_CONFLICT } from "../stacks/core/conflict-markers.js";
 import type { FileChoice } from "../stacks/find-files.js";
+import { recipePath } from "../stacks/postgres/recipe-folder.js";
 import { shownPath, STDIN } from "../stacks/project-files.js";
 import { readForSearch, readIfExists } from "./project-text.js";
 import { parseRecord, type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
-import type { Recipe } from "./recipes.js";
-
-type Version = Pick<RecipeRecord, "changes" | "skep">;
-
-export function recordPathOf(folder: string): string {
-  return join(folder, RECORD_NAME);
-}
-
-export function isCopy(folder: string, recipe: Recipe): boolean {
-  return existsSync(recordPathOf(folder)) || recipe.isCopy(folder);
-}
 
 /** @returns the folders of those Compose files that belong to a copy */
-export function copiesAmong(composePaths: readonly string[], recipe: Recipe): string[] {
+export function copiesAmong(composePaths: readonly string[]): string[] {
   const folders = new Set(composePaths.map((path) => dirname(path)));
-  return [...folders].filter((folder) => isCopy(folder, recipe));
+  return [...folders].filter(
+    (folder) =>
+      existsSync(join(folder, RECORD_NAME)) ||
+      // Release 0.4.0 wrote no record.
+      readForSearch(join(folder, "patroni.yaml")).includes("db-fence"),
+  );
 }
 
 /**
- * @returns undefined if the copy has no record that describes it
+ * The recipe as Skep wrote it into this folder.
  * @throws InvalidArgumentError if the record is damaged
  */
-export function recordOf(folder: string, recipe: Recipe): RecipeRecord | undefined {
-  const path = recordPathOf(folder);
+export function recordOf(folder: string): RecipeRecord {
+  const path = join(folder, RECORD_NAME);
   const text = readIfExists(path);
-  if (text === undefined) return undefined;
+  if (text === undefined) return firstRecord();
   const record = parseRecord(text, shownPath(path));
-  return record.unfinished || !recipe.isOfFirstRelease(folder, path) ? record : undefined;
+  // `git restore .` after an update brings the files of 0.4.0 back, but leaves the untracked record.
+  const isRestored = readForSearch(join(folder, "Dockerfile")).includes("COPY bin/");
+  return isRestored && record.unfinished === undefined ? firstRecord() : record;
 }
 
-/** Builds between two releases have the same number, and differ in their changes. */
-export function isNewer(version: Version, other: Version): boolean {
-  if (isGreater(version.skep, other.skep)) return true;
-  return version.changes.some((id) => !other.changes.includes(id));
+export function firstRecord(): RecipeRecord {
+  const path = recipePath("postgres-first-release.yaml");
+  return parseRecord(readFileSync(path, "utf8"), path);
 }
 
-/** @throws FailedPreconditionError with each file that has markers */
-export function checkResolved(folder: string, { conflicts = [], files }: RecipeRecord): void {
+/** @throws FailedPreconditionError if a merge of Skep 0.5.0 has left work */
+export function checkMerged(folder: string, record: RecipeRecord): void {
+  if (record.unfinished !== undefined)
+    throw new FailedPreconditionError(
+      `the update of ${shownPath(folder)} was interrupted: restore that directory from your version control, or complete the update with Skep ${record.skep}`,
+    );
   const places: string[] = [];
-  for (const name of new Set([...Object.keys(files), ...conflicts])) {
+  for (const name of new Set([...Object.keys(record.files), ...(record.conflicts ?? [])])) {
     const path = join(folder, name);
     const line = conflictLine(readForSearch(path));
     if (line !== undefined) places.push(`${shownPath(path)}:${line}`);
@@ -59,18 +57,12 @@ export function checkResolved(folder: string, { conflicts = [], files }: RecipeR
     throw new FailedPreconditionError(`${places.join(", ")}: ${UNRESOLVED_CONFLICT}`);
 }
 
-/**
- * Builds the command that updates a recipe, with the flags by which the user has chosen the
- * project.
- */
-export function updateCommand(
-  { name }: Recipe,
-  { envFiles = [], files = [], folder }: FileChoice,
-): string {
+/** Builds the command that converts a copy, with the flags by which the user has chosen the project. */
+export function updateCommand({ envFiles = [], files = [], folder }: FileChoice): string {
   const flags = [
     ...files.filter((file) => file !== STDIN).map((file) => `-c ${shellWord(file)}`),
     ...envFiles.map((file) => `--env-file ${shellWord(file)}`),
     ...(folder === undefined ? [] : [`--project-directory ${shellWord(folder)}`]),
   ];
-  return [`skep add ${name} --update`, ...flags].join(" ");
+  return ["skep", "add", "postgres", "--update", ...flags].join(" ");
 }

@@ -2,6 +2,7 @@
 import { describeDifference } from "../../shared/differences.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { isJob } from "../../shared/model/service.js";
 import { IMAGE_LABEL } from "../../shared/model/stack.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
@@ -77,6 +78,19 @@ export function withModeChange(
     Differences: differences,
     Interruption: effects.join("; "),
   };
+}
+
+/**
+ * Describes the step in which the recipe takes the place of a service.
+ * @throws FailedPreconditionError if the manager would update the service, as that of 0.5.0 does
+ */
+export function withRecipeMove(step: ServiceStep): ServiceStep {
+  if (step.Do !== "create")
+    throw new FailedPreconditionError(
+      `x-postgres can take the place of ${step.Plan.Name} only with a newer release of Skep on every manager: upgrade the cluster first`,
+    );
+  const differences = [{ Path: "x-postgres", Before: "one server", After: "three members" }];
+  return { ...step, Changes: differences.map(describeDifference), Differences: differences };
 }
 
 function modeOf({ Mode: mode = {} }: ServiceSpec): string {

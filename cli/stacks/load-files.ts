@@ -15,7 +15,9 @@ import { ComposeFileError, type Problems } from "./core/problems.js";
 import type { Dialect, MergeRules, Reading } from "./core/shape.js";
 import { entryOf, map, type MapNode, withEntries, type YamlNode } from "./core/yaml-tree.js";
 import { withEnvironments } from "./environments.js";
+import { withRecipes } from "./postgres/expand.js";
 import { type ProjectFiles, shownPath } from "./project-files.js";
+import { PROJECT_NAME } from "./project-name.js";
 import { withBuildContexts } from "./schema/build.js";
 import { composeFile, include, TOP_LEVEL_KEYS } from "./schema/compose-file.js";
 import { service } from "./schema/service.js";
@@ -46,6 +48,7 @@ export class FileLoader {
   readonly #options: LoaderOptions;
   readonly #rules: MergeRules;
   readonly #includedVariables = new Map<string, Variables>();
+  readonly #written: YamlNode[] = [];
 
   constructor(options: LoaderOptions) {
     this.#options = options;
@@ -60,6 +63,7 @@ export class FileLoader {
     const { files, problems, dialect, keepsVariables, activeProfiles } = this.#options;
     const layers: Layer[] = [];
     for (const written of set.documents) layers.push(this.#layer(written, set, layers));
+    this.#written.push(...set.documents);
     // Only correct files can be merged.
     problems.throwErrors();
     const [first, ...later] = layers;
@@ -79,7 +83,21 @@ export class FileLoader {
           ? file
           : withEnvironments(file, { ...sources, profiles: activeProfiles(file) }),
     });
-    return dialect === "compose" ? withBuildContexts(merged, set.folder) : merged;
+    if (dialect !== "compose") return merged;
+    // The including project can still change what the recipe takes from a service.
+    const isComplete = set.includedBy.length === 0 && !keepsVariables;
+    return withBuildContexts(isComplete ? this.#withRecipes(merged, set) : merged, set.folder);
+  }
+
+  #withRecipes(merged: MapNode, { folder, variables }: FileSet): MapNode {
+    return withRecipes(merged, {
+      stack: variables.get(PROJECT_NAME) ?? "",
+      written: this.#written,
+      profiles: this.#options.activeProfiles(merged),
+      reading: this.#reading(folder, variables),
+      variablesOf: (name) => this.#includedVariables.get(name) ?? variables,
+      readText: (path) => this.#options.files.sharedText(path),
+    });
   }
 
   #layer(written: YamlNode, set: FileSet, earlier: readonly Layer[]): Layer {
@@ -102,9 +120,9 @@ export class FileLoader {
     return { file, written };
   }
 
-  #canonical(written: YamlNode, folder: string, variables: Variables): MapNode {
+  #reading(folder: string, variables: Variables): Reading {
     const { problems, dialect, keepsVariables } = this.#options;
-    const reading: Reading = {
+    return {
       path: "",
       problems,
       dialect,
@@ -114,11 +132,15 @@ export class FileLoader {
         return isAbsolute(expanded) ? expanded : resolve(folder, expanded);
       },
     };
+  }
+
+  #canonical(written: YamlNode, folder: string, variables: Variables): MapNode {
+    const { problems, keepsVariables } = this.#options;
     const document = withoutTags(written);
     const interpolated = keepsVariables
       ? document
       : interpolateFile(document, TOP_LEVEL_KEYS, variables, problems);
-    const read = composeFile.read(interpolated, reading);
+    const read = composeFile.read(interpolated, this.#reading(folder, variables));
     return read.kind === "map" ? read : map([], read);
   }
 

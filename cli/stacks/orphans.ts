@@ -22,6 +22,7 @@ export function findOrphans(
   return existing
     .map(({ Spec }) => serviceName(Spec))
     .filter((name) => !wantedNames.has(name))
+    .filter((name) => project.leftOut?.includes(shortName(stack.name, name)) !== true)
     .sort()
     .map((name) => ({
       name,

@@ -2,6 +2,7 @@
 import type { SecretValues } from "../../shared/differences.js";
 import type { DeploymentPlan, WantedRelease } from "../../shared/docker-api/deployment.js";
 import type { FileStep, ServiceStep } from "../../shared/docker-api/stack-plan.js";
+import { swapsRecipe } from "../../shared/model/recipe.js";
 import { hasSwitch } from "../../shared/model/route-moves.js";
 import { standbyLines } from "../../shared/model/standby/plan-words.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
@@ -15,7 +16,7 @@ import { disagreementWarnings } from "./core/directory-declarations.js";
 import { newVolumeLines, withSeededConversions } from "./directories/describe-volumes.js";
 import { encryptionOf } from "./encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
-import { interruptionLines, withModeChange } from "./interruptions.js";
+import { interruptionLines, withModeChange, withRecipeMove } from "./interruptions.js";
 import { findOrphans, type Orphan } from "./orphans.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
@@ -29,6 +30,8 @@ export interface PlannedDeployment {
   readonly orphans: readonly Orphan[];
   /** The lines about the volumes that take the place of directories. */
   readonly newVolumes: readonly string[];
+  /** The lines about databases, whose images a plan does not build. */
+  readonly recipeLines: readonly string[];
   /** The name of the ingress network, if its encryption is switched on before the deployment. */
   readonly encryptsIngress?: string | undefined;
 }
@@ -58,6 +61,7 @@ export async function planStack(
   const steps = plan.Services.map((step) => {
     const before = existing.find(({ Spec }) => Spec.Name === step.Plan.Name);
     const after = wanted.Services.find(({ Spec }) => Spec.Name === step.Plan.Name);
+    if (before && after && swapsRecipe(before.Spec, after.Spec)) return withRecipeMove(step);
     return step.Do === "create" && before && after
       ? withModeChange(step, before.Spec, after.Spec)
       : step;
@@ -76,6 +80,7 @@ export async function planStack(
     stack,
     wanted,
     plan: { ...plan, ...standbys, Services: steps, Warnings: warnings },
+    recipeLines: read.project.planLines ?? [],
     orphans: findOrphans(read, wanted, existing),
     newVolumes: newVolumeLines(read.directories, read.project.folder),
     encryptsIngress: encryption.ingress,
@@ -133,7 +138,7 @@ function isOnlyRebuilt({ Changes, Differences = [] }: ServiceStep): boolean {
 }
 
 function linesOf(planned: PlannedDeployment, plan: DeploymentPlan): string[] {
-  const { encryptsIngress, newVolumes, wanted } = planned;
+  const { encryptsIngress, newVolumes, recipeLines, wanted } = planned;
   const { Networks = [] } = wanted;
   const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);
   return [
@@ -154,6 +159,7 @@ function linesOf(planned: PlannedDeployment, plan: DeploymentPlan): string[] {
       `${Do === "create" && Changes.length > 0 ? "recreate" : Do} service ${Plan.Name}`,
       ...Changes.map((change) => `  ${change}`),
     ]),
+    ...recipeLines,
     ...moveLines(plan),
     ...(plan.NewStandbys ? standbyLines(plan.NewStandbys) : []).map((line, index) =>
       index === 0 ? line : `  ${line}`,

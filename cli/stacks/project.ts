@@ -56,6 +56,10 @@ export interface Project {
   readonly longRunning?: readonly string[];
   /** The update order of routed services that set none. If undefined, the API's default applies. */
   readonly routedOrder?: "start-first";
+  /** The services that the deployment leaves out on purpose, so that they are no orphans. */
+  readonly leftOut?: readonly string[];
+  /** What the plan says about the project's databases. */
+  readonly planLines?: readonly string[];
   readonly warnings: readonly string[];
 }
 

@@ -5,6 +5,7 @@
 import type { ServiceSpec } from "../docker-api/service-spec.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { dataMounts } from "./default-order.js";
+import { FORMER_LABEL } from "./recipe.js";
 import { isJob, serviceName } from "./service.js";
 
 export interface SpecChange {
@@ -45,6 +46,7 @@ export function dataHandOvers({ after, before }: SpecChange): HandOver[] {
 export function handOverWarnings(change: SpecChange, removed: readonly string[]): string[] {
   return dataHandOvers(change)
     .filter(({ from }) => !removed.includes(serviceName(from)))
+    .filter(({ to }) => to.Labels?.[FORMER_LABEL] === undefined)
     .map(
       ({ from, to, what }) =>
         `${serviceName(to)} begins to write to ${what} while ${serviceName(from)} may still do so: if only one may, as with a database, stop ${serviceName(from)} first`,

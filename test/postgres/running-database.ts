@@ -1,5 +1,5 @@
 /** The recipe `deploy/recipes/postgres` in a laboratory, as part of a project that a developer deploys. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -11,7 +11,7 @@ import { eventually } from "../e2e/eventually.js";
 import { filtered, requestApi } from "../setup/api-client.js";
 import type { CommandResult } from "../setup/command-line.js";
 import { patienceMs } from "../setup/patience.js";
-import { buildDatabaseImage, copyRecipe, DATABASE_IMAGE } from "./images.js";
+import { buildDatabaseImage, DATABASE_IMAGE, OFFLINE_MEMBERS } from "./images.js";
 
 export interface DatabaseOptions {
   readonly stack?: string;
@@ -35,7 +35,7 @@ export interface Member {
 
 export class RunningDatabase {
   readonly stack: string;
-  /** The project, with its copy of the recipe in `postgres/`. */
+  /** The project, which includes `postgres/compose.yaml`. */
   readonly folder: string;
   /** Choose another before this host fails. */
   manager: string;
@@ -56,12 +56,8 @@ export class RunningDatabase {
     await buildDatabaseImage(
       lab.hosts.filter(({ name }) => lab.isOn(name) && name !== options.storageHost),
     );
-    copyRecipe(join(database.folder, "postgres"));
-    if (options.isPrebuilt) {
-      const file = join(database.folder, "postgres/compose.yaml");
-      const image = `image: ${DATABASE_IMAGE}\n  pull_policy: never`;
-      writeFileSync(file, readFileSync(file, "utf8").replace(/build: .*/, image));
-    }
+    database.configure();
+    writeFileSync(join(database.folder, "postgres/setup.sql"), "");
     return database;
   }
 
@@ -72,6 +68,18 @@ export class RunningDatabase {
     this.manager = options.manager ?? "host1";
     this.#lab = lab;
     this.#options = options;
+  }
+
+  /** Writes `postgres/compose.yaml`, with these settings of PostgreSQL. */
+  configure(settings: object = {}): void {
+    const prebuilt = `{ image: "${DATABASE_IMAGE}", pull_policy: never, build: !reset null }`;
+    const members = this.#options.isPrebuilt ? prebuilt : OFFLINE_MEMBERS;
+    const options = `{ setup: setup.sql, settings: ${JSON.stringify(settings)}, members: ${members} }`;
+    mkdirSync(join(this.folder, "postgres"), { recursive: true });
+    writeFileSync(
+      join(this.folder, "postgres/compose.yaml"),
+      `services: { db: { x-postgres: ${options} } }`,
+    );
   }
 
   deploy(flags: readonly string[] = [], compose = this.#options.compose): Promise<CommandResult> {

@@ -36,7 +36,11 @@ export const PROJECT_EXAMPLES = [
   ],
   ["Reach the database at localhost:15432, until Ctrl-C", "skep port-forward db 15432:5432"],
   ["Add a database with three members, at db:5432", "skep add postgres"],
-  ["Get the fixes of this release into its files", "skep add postgres --update"],
+  [
+    "Replace the PostgreSQL of a published file, which stays unchanged",
+    "skep add postgres -c compose.yaml -c skep.yaml",
+  ],
+  ["Replace the files that Skep 0.5.0 wrote with a few lines", "skep add postgres --update"],
   ["List the stacks", "skep stack ls"],
   ["Deploy a stack file, as with Docker Swarm", "skep stack deploy -c stack.yml shop"],
   ["Remove a stack and its releases; its volumes stay", "skep stack rm shop"],

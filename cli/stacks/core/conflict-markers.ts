@@ -1,4 +1,4 @@
-/** Finds the markers that Git and `skep add --update` leave around a conflict. */
+/** Finds the markers that Git, and `skep add --update` of 0.5.0, leave around a conflict. */
 
 /** `=======` is not matched, because it also underlines headings. */
 const MARKER = /^(<{7}|>{7})(\s|$)/;

@@ -31,14 +31,20 @@ export function profilesOf(service: YamlNode | undefined): string[] {
     : [];
 }
 
+interface ImageSources {
+  readonly image?: string;
+  readonly build?: unknown;
+  readonly "x-postgres"?: unknown;
+}
+
 /** @param services the services of the model, which have `build` only in a dialect that builds */
 export function checkImages(
   root: MapNode,
-  services: Iterable<readonly [string, { readonly image?: string; readonly build?: unknown }]>,
+  services: Iterable<readonly [string, ImageSources]>,
   problems: Problems,
 ): void {
-  for (const [name, { image = "", build }] of services) {
-    if (image !== "" || build !== undefined) continue;
+  for (const [name, { image = "", build, "x-postgres": recipe }] of services) {
+    if (image !== "" || build !== undefined || recipe !== undefined) continue;
     const written = entryOf(entryOf(root, "services"), name) ?? root;
     const why = entryOf(written, "build")
       ? ": a stack does not build; build and push it first, or use skep deploy"

@@ -109,3 +109,18 @@ export function withoutPositions(node: YamlNode): string {
     return value instanceof Map ? [...value] : value;
   });
 }
+
+/** Makes the nodes of a value as `JSON.parse` returns it, all at one position. */
+export function nodeOf(value: unknown, { at }: Located): YamlNode {
+  const child = (item: unknown): YamlNode => nodeOf(item, { at });
+  if (Array.isArray(value)) return list(value.map(child), { at });
+  if (typeof value !== "object" || value === null) return scalar(value as Plain, { at });
+  const entries = Object.entries(value).map(([key, item]) => [key, child(item)] as const);
+  return map(entries, { at });
+}
+
+export function plainOf(node: YamlNode): unknown {
+  if (node.kind === "scalar") return node.value;
+  if (node.kind === "list") return node.items.map(plainOf);
+  return Object.fromEntries([...node.entries].map(([key, value]) => [key, plainOf(value)]));
+}

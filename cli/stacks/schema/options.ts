@@ -29,6 +29,7 @@ function checked(
     read(node, reading) {
       const given = text.read(node, reading);
       if (given.kind !== "scalar" || typeof given.value !== "string") return given;
+      if (reading.keepsVariables && given.value.includes("$")) return given;
       const value = convert(given.value, reading);
       // Two values are not checked here: the empty value of an unset variable, and a seccomp
       // profile, which is read later.

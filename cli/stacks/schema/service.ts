@@ -46,6 +46,7 @@ import {
   tmpfs,
 } from "./options.js";
 import { ports } from "./ports.js";
+import { postgres } from "./postgres.js";
 import { routes } from "./routes.js";
 import { settingKeys } from "./settings.js";
 import {
@@ -262,6 +263,7 @@ export const serviceFields = struct({
   volumes,
   volumes_from: ignored("mount the same named volume in both services", anything),
   working_dir: text,
+  "x-postgres": postgres,
   "x-route": routes,
   ...settingKeys("service"),
 });

@@ -58,7 +58,7 @@ export class LabShop {
 
   /**
    * Gives the hosts what they would pull from registries. It deploys nothing.
-   * @param project the folders of a copy of the example, and of the recipe that it includes
+   * @param project the folders of a copy of the example, and of its recipe
    */
   static async prepare(lab: Laboratory, signal: AbortSignal, project = EXAMPLE): Promise<LabShop> {
     const shop = new LabShop(lab, signal, project.folder);

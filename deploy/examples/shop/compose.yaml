@@ -1,8 +1,5 @@
 name: shop
 
-# The service db and the secret db_password. `skep add postgres` copies them into a project of yours.
-include: [../../recipes/postgres/compose.yaml]
-
 x-app: &app
   image: ${APP_IMAGE:-shop/app}
   build:
@@ -35,6 +32,9 @@ services:
     restart: "no"
     depends_on:
       db: { condition: service_healthy }
+
+  db:
+    x-postgres: true # three members, and the secret db_password
 
   cache:
     image: valkey/valkey:9

@@ -26,22 +26,28 @@ export async function buildOnDebian(
   hosts: readonly Pick<LabHost, "dockerSocket">[],
   context: string,
   tag: string,
+  args: Readonly<Record<string, string>> = {},
 ): Promise<void> {
+  const argFlags = Object.entries(args).map((entry) => `--build-arg=${entry.join("=")}`);
   const hash = createHash("sha256").update(readFileSync(join(context, "Dockerfile")));
-  const cache = `build-cache-${hash.digest("hex").slice(0, 12)}`;
-  const archive = await provideBuildCache(context, cache);
+  const cache = `build-cache-${hash.update(argFlags.join()).digest("hex").slice(0, 12)}`;
+  const archive = await provideBuildCache(context, cache, argFlags);
   await Promise.all(
     hosts.map(async ({ dockerSocket: socket }) => {
       if (!(await hasImage(socket, cache))) await docker(socket, ["load", "--input", archive]);
       // An engine takes a loaded image as a cache only if it is named (CVE-2024-24557).
-      const flags = ["--quiet", "--network=none", `--cache-from=${cache}`];
+      const flags = ["--quiet", "--network=none", `--cache-from=${cache}`, ...argFlags];
       await docker(socket, ["build", ...flags, "--tag", tag, context]);
     }),
   );
 }
 
 /** @param name is the name of both the image and the cached folder. */
-async function provideBuildCache(context: string, name: string): Promise<string> {
+async function provideBuildCache(
+  context: string,
+  name: string,
+  argFlags: readonly string[],
+): Promise<string> {
   const folder = await provideCached(name, async (scratch) => {
     const base = await provideDebianBase();
     const kept = join(scratch, "kept");
@@ -49,7 +55,7 @@ async function provideBuildCache(context: string, name: string): Promise<string>
     await withBuildEngine(async (socket) => {
       if (!(await hasImage(socket, DEBIAN_BASE)))
         await docker(socket, ["import", ...BASE_CHANGES, base, DEBIAN_BASE]);
-      const flags = ["--quiet", "--force-rm", "--network=host", "--tag", name];
+      const flags = ["--quiet", "--force-rm", "--network=host", "--tag", name, ...argFlags];
       await docker(socket, ["build", ...flags, context]);
       // The builder finds a step by its parent, which an archive names only if it contains it.
       const steps = (await docker(socket, ["history", "--quiet", name])).trim().split("\n");

@@ -7,7 +7,7 @@ log: { level: WARNING } # INFO explains each decision, with a line every second
 # A deployment applies a change of `dcs`. The rest is read once, when the database is created.
 bootstrap:
   initdb: [data-checksums, { encoding: UTF8 }]
-  post_bootstrap: psql --file=/etc/db/setup.sql --set=database=app
+  post_bootstrap: psql --file=/etc/db/prepare.sql
   dcs:
     ttl: 20 # the least that Patroni accepts
     loop_wait: 1

@@ -1,13 +1,13 @@
 // The life of a site on three managers: the example shop with the PostgreSQL recipe, behind the
 // router, while customers order. Each test goes on from the one before.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { beforeAll, beforeEach, expect, test } from "vitest";
 
 import { SHOP_FOLDER, whyNoArchives } from "../../../deploy/demo/shop/archives.js";
-import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
+import { isWhole, LabShop, RECIPE_FOLDER } from "../../../deploy/demo/shop/lab-shop.js";
 import { loseHost } from "../../../deploy/demo/shop/lose-host.js";
 import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
 import { scratchFolder } from "../../../deploy/lab/record.js";
@@ -40,7 +40,7 @@ function edit(path: string, text: string | RegExp, replacement: string): void {
 /** A copy of the example, to which the last release has added its recipe, and a user has added a setting. */
 async function writeProject(folder: string): Promise<{ folder: string; recipe: string }> {
   cpSync(SHOP_FOLDER, folder, { recursive: true });
-  edit(join(folder, "compose.yaml"), /^include: .*$/m, "");
+  edit(join(folder, "compose.yaml"), /^ {2}db:\n {4}x-postgres: .*$/m, "");
   const [node, skep] = await releaseSkep(LAST_RELEASE);
   execFileSync(node, [skep, "add", "postgres"], { cwd: folder });
   const recipe = join(folder, "postgres");
@@ -140,18 +140,19 @@ describeWithLab("the shop", () => {
     });
 
     test(
-      "gets this release's recipe, and keeps its setting and every order",
+      "is converted to x-postgres, and keeps its setting and every order",
       { timeout: SET_UP_TIMEOUT_MS },
       async () => {
         const file = join(project.folder, "compose.yaml");
         const plan = () => cluster.skepOn("host1").run(["deploy", "--plan", "-c", file]);
         const advice = adviceIn((await plan()).stderr).find(({ line }) => line.startsWith("add"));
         expect(await cluster.run("host1", ["sh", "-c", `skep ${advice!.line}`])).toContain(
-          "Fixed:",
+          "Replaced the copy",
         );
-        expect((await plan()).stderr).not.toContain("lacks");
+        expect(readdirSync(project.recipe)).toEqual(["compose.yaml"]);
+        expect((await plan()).stdout).toContain("in place of the project's copy");
 
-        await shop.providePackages(project.recipe);
+        await shop.providePackages(RECIPE_FOLDER);
         const members = (
           await tasksOf("--filter=desired-state=running", "shop_db", "shop_db-etcd")
         ).split("\n");

@@ -6,11 +6,14 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 
 import { importResticImage } from "../../backups/restic-image.js";
+import { importDatabaseImage } from "../../databases/images.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { APPLICATION, askAsApplication, inApplication } from "../../postgres/application.js";
 import { blocksOf } from "../../postgres/guide.js";
+import { DATABASE_IMAGE, OFFLINE_MEMBERS } from "../../postgres/images.js";
+import { OFFICIAL_STAND_IN } from "../../postgres/members-on-engine.js";
 import { isReady, RunningDatabase } from "../../postgres/running-database.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
@@ -19,6 +22,30 @@ import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 const LOG_IN_FOREVER = `while sleep 0.5; do
   PGPASSWORD=$$(cat /run/secrets/db_password) psql -Atc "select 'logged in'"
 done`;
+
+/** The stand-in for the official image has its data in /data. */
+const PUBLISHED_FILE = `name: wiki
+services:
+  app:
+    image: ${DATABASE_IMAGE}
+    pull_policy: never
+    command: [sleep, infinity]
+    stop_signal: SIGKILL
+    environment: { PGHOST: sql, PGUSER: wiki, PGPASSWORD: secret }
+    depends_on: [sql]
+  sql:
+    image: postgres:17
+    pull_policy: never
+    command: [postgres, -c, work_mem=8MB]
+    environment:
+      PGDATA: /data/17
+      POSTGRES_USER: wiki
+      POSTGRES_PASSWORD: secret
+      INIT_SQL: copy (select 'host all all all scram-sha-256') to program 'cat >> pg_hba.conf'
+    volumes: ["data:/data"]
+volumes:
+  data:
+`;
 
 type Sections = Partial<Record<"services" | "volumes", object>>;
 
@@ -106,10 +133,8 @@ describeWithLab("the guide to PostgreSQL", () => {
     });
 
     test("an update that breaks replication holds at one standby, and its correction completes", async () => {
-      const file = join(database.folder, "postgres/postgresql.conf");
       const [before, primary] = [await database.members(), await database.primary()];
-      const settings = readFileSync(file, "utf8");
-      appendFileSync(file, "restore_command = 'sleep 1000'\n");
+      database.configure({ restore_command: "sleep 1000" });
       expectSuccess(await database.deploy(["--detach"]));
       await eventuallyPasses(async () => {
         expect(await database.skep("service", "ps", "--no-trunc", "shop_db")).toContain(
@@ -122,7 +147,7 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect((await database.primary()).task.ID).toBe(primary.task.ID);
       await ask("update orders set item = item");
 
-      writeFileSync(file, `${settings}work_mem = 5MB\n`);
+      database.configure({ work_mem: "5MB" });
       appendFileSync(
         join(database.folder, "postgres/setup.sql"),
         "create extension if not exists pageinspect;\n",
@@ -224,21 +249,26 @@ describeWithLab("the guide to PostgreSQL", () => {
 
     test("a dump of another owner is moved in, and a truncated one changes nothing", async () => {
       await shell(`skep exec db psql -c 'create table old as select generate_series(1, 1000)'`);
-      await followFirstLine("Moving a database in");
+      await followFirstLine("Moving a dump in");
       await expect(shell("head -c -100 old.dump | skep exec -T db db-load")).rejects.toThrow(
         "end of file",
       );
       expect(await ask("table orders")).toBe("honey");
-      await follow("Moving a database in", 1);
+      await follow("Moving a dump in", 1);
       expect(await ask("alter table old add note text; select count(*) from old")).toBe("1000");
       expect(await ask("select extname from pg_extension")).toContain("pageinspect");
     });
 
     test("a limit is raised and lowered on all members, and a value from edit-config stays", async () => {
       await shell("skep exec db patronictl edit-config --force --pg max_wal_senders=12");
-      await follow("Settings");
+      const { services } = parse(blocksOf("Settings", "yaml")[0]!) as {
+        services: { db: { "x-postgres": { settings: object } } };
+      };
+      database.configure(services.db["x-postgres"].settings);
+      await shell("skep deploy");
       expect(await onAllMembers("show max_connections")).toEqual(["200", "200", "200"]);
-      await shell("echo 'max_connections = 50' >> postgres/postgresql.conf; skep deploy");
+      database.configure({ max_connections: 50 });
+      await shell("skep deploy");
       expect(await onAllMembers("show max_connections")).toEqual(["50", "50", "50"]);
       expect(await onAllMembers("show max_wal_senders")).toEqual(["12", "12", "12"]);
     });
@@ -268,6 +298,29 @@ describeWithLab("the guide to PostgreSQL", () => {
       await follow("Passwords", 1);
       expect(await logInWith(former)).toContain("password authentication failed");
       expect(await ask("select system_user")).toBe("scram-sha-256:app");
+    });
+
+    test("the recipe takes the place of a published file's service, whose client needs no change", async () => {
+      await database.skep("stack", "rm", "shop");
+      for (const host of HOSTS) {
+        await importDatabaseImage(cluster.engineOn(host), "postgres");
+        await cluster.engineOn(host).output(["tag", OFFICIAL_STAND_IN, "postgres:17"]);
+      }
+      writeFileSync(join(database.folder, "wiki.yaml"), PUBLISHED_FILE);
+      const inClient = (sql: string) => shell(`skep exec -T wiki_app psql -qAtc "${sql}"`);
+      await shell("skep deploy -c wiki.yaml");
+      await eventuallyPasses(() => inClient("create table pages as select 'home' as title"));
+
+      await shell("skep add postgres -c wiki.yaml -c skep.yaml");
+      const offline = `services: { sql: { x-postgres: { members: ${OFFLINE_MEMBERS} } } }`;
+      writeFileSync(join(database.folder, "offline.yaml"), offline);
+      const deploy = "skep deploy -c wiki.yaml -c skep.yaml -c offline.yaml";
+      await shell(deploy);
+      expect(await inClient("select title, current_user from pages")).toBe("home|wiki");
+      expect(await inClient("select count(*) from pg_stat_replication")).toBe("2");
+      await expect(shell("skep deploy -c wiki.yaml")).rejects.toThrow("is a replicated PostgreSQL");
+      expect(await shell(deploy)).toContain("remove service wiki_sql-former");
+      expect(await database.skep("volume", "ls")).toContain("wiki_data");
     });
   });
 });

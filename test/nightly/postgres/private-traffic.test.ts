@@ -12,7 +12,7 @@ import { joinAsManagers, skepOn } from "../../e2e/destroy-hosts.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { capturePackets, type Wire } from "../../network/capture.js";
 import { PATH } from "../../network/namespaces.js";
-import { buildDatabaseImage, copyRecipe } from "../../postgres/images.js";
+import { buildDatabaseImage, OFFLINE_MEMBERS } from "../../postgres/images.js";
 import { RunningDatabase } from "../../postgres/running-database.js";
 import { lostRows, silentWriters } from "../../postgres/trial/judge.js";
 import { startWriters } from "../../postgres/trial/writers.js";
@@ -44,8 +44,9 @@ describeWithLab("the rows of a database", () => {
     const file = join(database.folder, "compose.yaml");
     writeFileSync(file, `name: ${stack}\nservices: {}\n`);
     await database.skep("add", "postgres", "-c", file);
-    copyRecipe(join(database.folder, "postgres")); // the laboratory reaches no mirror
-    await database.skep("deploy", "-c", file);
+    const offline = join(database.folder, "offline.yaml");
+    writeFileSync(offline, `services: { db: { x-postgres: { members: ${OFFLINE_MEMBERS} } } }`);
+    await database.skep("deploy", "-c", file, "-c", offline);
     await database.whole();
     return database;
   }

@@ -1,14 +1,13 @@
 // The programs of the PostgreSQL recipe that need no cluster, each in a container of its image.
 import { spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 
 import { beforeAll, describe, expect, test } from "vitest";
 
 import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { blocksOf } from "../../postgres/guide.js";
 import { DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
+import { ProjectFolder } from "../../project-folder.js";
+import { stackOf } from "../../recipe-project.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
@@ -167,7 +166,7 @@ describeWithEngine("the recipe's programs", (socket) => {
     test("refuses changes that alter system overrides, or that come too late", () => {
       const output = run(`${WITH_ETCD}
         mkdir $PGDATA; echo "work_mem = '8MB'" > $PGDATA/postgresql.auto.conf
-        echo 'work_mem = 5MB' >> postgresql.conf; ${replace("data-checksums, ", "")}
+        echo 'work_mem = 5MB' >> postgresql.conf; ${replace("- data-checksums", "")}
         db-store-settings joins`);
       expect(output).toContain("alter system has set it to 8MB");
       expect(output).toContain("bootstrap.initdb, which has no effect");
@@ -262,20 +261,16 @@ describeWithEngine("the recipe's programs", (socket) => {
   });
 
   describe("an extension from the guide", { timeout: SET_UP_TIMEOUT_MS }, () => {
-    test("is restored with its data, and an image without it is not ready", async ({
-      onTestFinished,
-    }) => {
-      const folder = mkdtempSync(join(tmpdir(), "skep-pgvector-"));
-      onTestFinished(() => rmSync(folder, { recursive: true }));
-      cpSync(RECIPE_FOLDER, folder, { recursive: true });
-      const dockerfile = readFileSync(join(folder, "Dockerfile"), "utf8");
-      const added = blocksOf("Extensions", "dockerfile")[0]!;
-      writeFileSync(join(folder, "Dockerfile"), dockerfile.replace(/^COPY/m, `${added}COPY`));
-      appendFileSync(join(folder, "setup.sql"), blocksOf("Extensions", "sql")[0]!);
-      await buildOnDebian([{ dockerSocket: socket }], folder, "recipes/pgvector:1");
+    test("is restored with its data, and an image without it is not ready", async () => {
+      using project = new ProjectFolder({
+        "compose.yaml": blocksOf("Extensions", "yaml")[0]!,
+        "setup.sql": blocksOf("Extensions", "sql")[0]!,
+      });
+      const args = stackOf(project).args!;
+      await buildOnDebian([{ dockerSocket: socket }], RECIPE_FOLDER, "recipes/pgvector:1", args);
 
       const output = runWithServer(
-        `psql -q --file=setup.sql --set=database=app
+        `psql -q --file=prepare.sql
         psql -q app -c "set role app; create table points as select '[3,4]'::vector as point"
         pg_dump --format=custom app | db-load
         psql app -Atc "select point <-> '[0,0]' from points"

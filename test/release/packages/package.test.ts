@@ -1,6 +1,6 @@
 // The npm package: installed in the documented ways, and used by an ordinary user.
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -11,6 +11,7 @@ import { SKEP_VERSION } from "../../../shared/skep-version.js";
 import { checked, npm, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
 import { manifestIn } from "../../package/installed-packages.js";
 import { ProjectFolder } from "../../project-folder.js";
+import { projectOfFirstRelease } from "../../recipe-project.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { NODE_FOR_NPM_12, pathWithNpm12 } from "../../setup/npm-12.js";
 import { describeIf } from "../../setup/requirements.js";
@@ -81,13 +82,11 @@ test.each(INSTALLATIONS)(
     using project = new ProjectFolder({ "compose.yaml": "services: {}" });
     const options = { cwd: project.path, encoding: "utf8" } as const;
     checked(spawnSync(join(programs, "skep"), ["add", "postgres"], options), "skep add");
-    const recipe = fileURLToPath(new URL("../../../deploy/recipes/postgres", import.meta.url));
-    const generated = ["--exclude=.git*", "--exclude=skep-recipe.yaml"];
-    checked(spawnSync("diff", ["-r", ...generated, recipe, "postgres"], options), "diff");
-    // Without its record, an update needs the first release from the package.
-    rmSync(join(project.path, "postgres/skep-recipe.yaml"));
+    // The conversion of a copy without a record needs the first release from the package.
+    using earlier = projectOfFirstRelease();
     const update = ["add", "postgres", "--update"];
-    checked(spawnSync(join(programs, "skep"), update, options), "skep add --update");
+    const inEarlier = { ...options, cwd: earlier.path };
+    checked(spawnSync(join(programs, "skep"), update, inEarlier), "skep add --update");
     checked(
       spawnSync(join(programs, "skep"), ["docs", "--export", "manual"], options),
       "skep docs",

@@ -1,6 +1,6 @@
 // Runs the commands of the tutorials on a laptop, and compares what they print with what the pages show.
 // The three hosts reach no registry, so they get the public images from packages, and Pebble stands in for Let's Encrypt.
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,7 +10,7 @@ import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { Page } from "../../guides/page.js";
 import { Reader, READER_OBSTACLE } from "../../guides/reader.js";
-import { copyRecipe, DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
+import { DATABASE_IMAGE, OFFLINE_MEMBERS, RECIPE_FOLDER } from "../../postgres/images.js";
 import { Pebble } from "../../routes/pebble.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
@@ -97,8 +97,10 @@ describeIf("the tutorials", obstacle, () => {
     }
     await importImages(reader.engineOf("laptop"), ["node"]);
     await buildOnDebian([laptop], RECIPE_FOLDER, DATABASE_IMAGE);
-    copyRecipe(join(laptop.share, "recipes/postgres"));
     cpSync(SHOP_FOLDER, join(laptop.share, "examples/shop"), { recursive: true });
+    const file = join(laptop.share, "examples/shop/compose.yaml");
+    const offline = `x-postgres: { members: ${OFFLINE_MEMBERS} }`;
+    writeFileSync(file, readFileSync(file, "utf8").replace("x-postgres: true", offline));
     await run(DNS);
     const dns = { all: addressOf("host2") };
     pebble = await Pebble.start({

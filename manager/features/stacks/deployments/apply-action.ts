@@ -97,7 +97,7 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
         notingCancelledMigration(tx, stack, service, () =>
           tx.apply({ kind: "remove-service", serviceId: service.id }),
         );
-      const purpose = action.changesMode === true ? " to change its mode" : "";
+      const purpose = action.changesMode === true ? " to create it again" : "";
       return [{ Text: `Removing service ${action.name}${purpose}` }];
     }
     case "stop-services":

@@ -28,7 +28,7 @@ import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../../../shared/rollout/core/dependency.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { becomesServer, isLeftOpen } from "../plan/core/runs-once.js";
-import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
+import { createsRevision, serviceToReplace } from "../plan/core/wanted-spec.js";
 import { conversionStages } from "./data/conversions.js";
 import { snapshotTime } from "./data/take-snapshot.js";
 import { imageChecksOfMoves, imageCheckStages } from "./image-check.js";
@@ -176,7 +176,7 @@ function stagedService(view: StoreView, wanted: WantedService, step: ServiceStep
     dependencies: wanted.DependsOn.map(dependencyOf),
     // An update with the same spec would become the target of the service's own rollback.
     write: step.Do === "keep" && wanted.RegistryAuth === undefined ? "keep" : "put",
-    replaces: serviceInOtherMode(view, wanted.Spec)?.id,
+    replaces: serviceToReplace(view, wanted.Spec)?.id,
     isForced: step.Forced || becomesServer(view, wanted),
     createsRevision: createsRevision(step),
     isLongRunning: wanted.IsLongRunning === true,

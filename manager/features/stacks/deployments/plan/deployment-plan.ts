@@ -18,6 +18,7 @@ import {
   handOverWarnings,
   type SpecChange,
 } from "../../../../../shared/model/hand-overs.js";
+import { FORMER_LABEL } from "../../../../../shared/model/recipe.js";
 import { hasSwitch, routeMoves, splitAtSwitch } from "../../../../../shared/model/route-moves.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
@@ -27,11 +28,12 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { routeOwners } from "../../../routes/core/claimed-routes.js";
 import { prunedVolumeWarnings } from "../../../volumes/warnings/core/anonymous-volume-warnings.js";
 import { stackContent } from "../../releases/core/stack-content.js";
+import { checkRecipes } from "./core/check-recipes.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
 import { becomesServer } from "./core/runs-once.js";
 import { pooledVolumes } from "./core/snapshots.js";
-import { completeWantedSpec, createsTasks, serviceInOtherMode } from "./core/wanted-spec.js";
+import { completeWantedSpec, createsTasks, serviceToReplace } from "./core/wanted-spec.js";
 import type { DryRunInput } from "./stack-dry-run.js";
 import { planStackChanges } from "./stack-plan.js";
 
@@ -58,10 +60,12 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
     after: wanted.Services.map(({ Spec }) => Spec),
   };
   if (wanted.Prune !== true) checkNoneRenamed(change);
+  const recipeWarnings = checkRecipes(view, change);
   const names = new Set(change.after.map(serviceName));
   const unused = servicesOf(view, stack)
+    .filter(({ frame }) => wanted.Prune === true || frame.Labels?.[FORMER_LABEL] !== undefined)
     .map(({ frame, id }) => ({ ID: id, Name: serviceName(frame) }))
-    .filter(({ Name }) => wanted.Prune === true && !names.has(Name));
+    .filter(({ Name }) => !names.has(Name));
   const removed = unused.map(({ Name }) => Name);
   const moves = routeMoves(routeOwners(view, stack), change.after);
   for (const { Address, From, To } of moves)
@@ -89,6 +93,7 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
       ...input.features.flatMap((feature) =>
         change.after.flatMap((spec) => feature.stackFileWarnings?.(spec) ?? []),
       ),
+      ...recipeWarnings,
       ...handOverWarnings(change, removed),
       ...removed.flatMap((name) => prunedVolumeWarnings(view, name)),
     ],
@@ -173,7 +178,7 @@ function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & Stack
     : Services;
   const unused = order.Remove.map(({ ID }) => ID);
   const replaced = services
-    .map(({ Spec }) => serviceInOtherMode(view, Spec)?.id)
+    .map(({ Spec }) => serviceToReplace(view, Spec)?.id)
     .filter((id) => id !== undefined);
   const wasGenerated = (name = ""): boolean =>
     GeneratedSecrets.includes(name) && view.secretByName(name) !== undefined;
@@ -201,7 +206,7 @@ function plannedService(
   return {
     Spec: completeWantedSpec(view, Spec, { isForced: becomesServer(view, wanted) }),
     RestartWith: DependsOn.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
-    LosesLogin: serviceInOtherMode(view, Spec) !== undefined && !decodeRegistryAuth(auth),
+    LosesLogin: serviceToReplace(view, Spec) !== undefined && !decodeRegistryAuth(auth),
   };
 }
 

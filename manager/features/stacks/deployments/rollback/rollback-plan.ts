@@ -29,7 +29,6 @@ import { checkService } from "../../../../api/access/check-tasks.js";
 import { SECRET } from "../../../../api/lookup/core/file-kind.js";
 import { findService } from "../../../../api/lookup/core/find-object.js";
 import { hasOtherVersion, usersOf } from "../../../../api/secrets/core/rotation.js";
-import { modeOf } from "../../../../api/services/core/service-changes.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { routeOwners } from "../../../routes/core/claimed-routes.js";
@@ -48,6 +47,7 @@ import { filesToRestore, stackContent } from "../../releases/core/stack-content.
 import { releasedSpecs } from "../../releases/release-records.js";
 import { strandedServices } from "../core/lost-hosts.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
+import { serviceToReplace } from "../plan/core/wanted-spec.js";
 import {
   type DryRunInput,
   dryRunStack,
@@ -214,17 +214,13 @@ function serviceChange(
 ): ServiceChange {
   const { random, target } = rollback;
   const name = serviceName(spec);
-  const present = rollback.view.serviceByName(name);
-  const changesMode =
-    present !== undefined &&
-    stackOf(present) === target.Stack &&
-    modeOf(present.frame) !== modeOf(spec);
+  const replaces = serviceToReplace(rollback.view, spec);
   return {
     name,
-    replaces: changesMode ? present : undefined,
+    replaces,
     restartsWith: dependencies.filter(({ Restarts }) => Restarts).map(({ Name }) => Name),
     plan({ atMs, isForced, view }) {
-      if (changesMode) checkKeepsLogin(rollback.view, spec);
+      if (replaces !== undefined) checkKeepsLogin(rollback.view, spec);
       const forceUpdate = isForced ? nextForceUpdate(rollback.view, name) : undefined;
       return restoreService(view, target, {
         spec,
@@ -280,7 +276,7 @@ function actionOf(
   if (effect === undefined) return { Do: "keep" };
   if (present === undefined) return { Do: "create" };
   if (effect.before === undefined)
-    return { Do: "replace", Interruption: "it is removed and created again, to change its mode" };
+    return { Do: "replace", Interruption: "it is removed and created again" };
   return { Do: "update", ...(effect.interruption && { Interruption: effect.interruption }) };
 }
 

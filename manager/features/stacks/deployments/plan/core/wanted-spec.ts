@@ -2,6 +2,7 @@
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../../../../../shared/docker-api/stack-plan.js";
 import { COMMIT_LABEL } from "../../../../../../shared/model/commit-label.js";
+import { swapsRecipe } from "../../../../../../shared/model/recipe.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { STACK_LABEL, stackOf } from "../../../../../../shared/model/stack.js";
 import { withKeptScale } from "../../../../../../shared/settings/core/replica-range.js";
@@ -58,11 +59,13 @@ export function createsRevision({
 
 /**
  * Finds the service that must be removed before `spec` is created. As in Docker, the mode of a service
- * cannot change.
+ * cannot change. The recipe for PostgreSQL moves the data in, so the former server must have stopped.
  */
-export function serviceInOtherMode(view: StoreView, spec: ServiceSpec): Service | undefined {
+export function serviceToReplace(view: StoreView, spec: ServiceSpec): Service | undefined {
   const present = view.serviceByName(serviceName(spec));
   if (present === undefined || stackOf(present) !== spec.Labels?.[STACK_LABEL]) return undefined;
+  const template = view.revision(present.id, present.revision)?.template ?? {};
+  if (swapsRecipe({ ...present.frame, TaskTemplate: template }, spec)) return present;
   return modeOf(present.frame) === (modeOf(spec) || "Replicated") ? undefined : present;
 }
 

@@ -7,7 +7,10 @@ export interface RecipeChange {
   readonly summary: string;
 }
 
-/** Projects store the ids, so an id is never changed or removed once it is released. */
+/**
+ * The number of entries is the recipe's revision, which services store. The copies in projects store the ids.
+ * So a released entry is never changed, moved or removed.
+ */
 export const POSTGRES_CHANGES: readonly RecipeChange[] = [
   {
     id: "point-in-time",
@@ -78,5 +81,15 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
     id: "setup-awaited",
     kind: "fix",
     summary: "A deployment no longer succeeds before the new primary has begun setup.sql.",
+  },
+  {
+    id: "own-service",
+    kind: "feature",
+    summary: "The recipe takes the place of a project's own PostgreSQL, and moves its data in.",
+  },
+  {
+    id: "hung-shutdown",
+    kind: "fix",
+    summary: "A shutdown that hangs after a full disk is ended.",
   },
 ];

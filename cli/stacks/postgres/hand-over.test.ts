@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 const PROGRAM = readFileSync(
-  new URL("../../deploy/recipes/postgres/programs/db-hand-over", import.meta.url),
+  new URL("../../../deploy/recipes/postgres/programs/db-hand-over", import.meta.url),
   "utf8",
 ).replace("/run/secrets/db_admin_password", "/dev/null");
 

@@ -1,0 +1,89 @@
+/**
+ * Keeps a deployment from starting a database on other data than its clients have written. The managers decide
+ * that, because a client of 0.5.0 ignores `x-postgres`.
+ */
+import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
+import { FailedPreconditionError } from "../../../../../../shared/errors/cluster-error.js";
+import { dataMounts } from "../../../../../../shared/model/default-order.js";
+import { docsCommand } from "../../../../../../shared/model/docs-command.js";
+import { type SpecChange, writtenSources } from "../../../../../../shared/model/hand-overs.js";
+import {
+  FORMER_LABEL,
+  isRecipe,
+  RECIPE_FORMAT,
+  swapsRecipe,
+} from "../../../../../../shared/model/recipe.js";
+import { serviceName } from "../../../../../../shared/model/service.js";
+import { checkReadableByManagers } from "../../../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../../../store/core/view.js";
+import { listRecords } from "../../../../../store/records/core/read-records.js";
+
+/** The official images up to release 17 declare a volume here, which hides a mount of a directory above it. */
+const IMAGE_VOLUME = "/var/lib/postgresql/data";
+
+/**
+ * @returns the warnings
+ * @throws FailedPreconditionError
+ */
+export function checkRecipes(view: StoreView, change: SpecChange): string[] {
+  const warnings: string[] = [];
+  for (const after of change.after) {
+    const before = change.before.find(({ Name }) => Name === after.Name);
+    if (before === undefined || isRecipe(before) === isRecipe(after)) continue;
+    const name = serviceName(after);
+    if (isRecipe(after)) {
+      if (swapsRecipe(before, after)) checkMove(view, before, after, change.after);
+    } else if (swapsRecipe(before, after)) {
+      throw new FailedPreconditionError(
+        `${name} is a replicated PostgreSQL, and this deployment would replace it with a service that lacks its data. Deploy with the file that has x-postgres, and with a later Skep than 0.5.0, which ignores that key. To give up the replicated database, first run \`skep service rm ${name} ${name}-etcd\``,
+      );
+    } else {
+      warnings.push(
+        `${name} returns to a copy of the recipe, which may lack fixes, and its members are replaced one after the other. The project was converted since: deploy its latest files instead.`,
+      );
+    }
+  }
+  return warnings;
+}
+
+function checkMove(
+  view: StoreView,
+  before: ServiceSpec,
+  after: ServiceSpec,
+  wanted: readonly ServiceSpec[],
+): void {
+  const name = serviceName(after);
+  const guide = docsCommand("guides/postgres moving-a-database-in");
+  checkReadableByManagers(view, RECIPE_FORMAT);
+  const former = wanted.find(({ Labels }) => Labels?.[FORMER_LABEL] === name);
+  const data = dataSource(before);
+  if (former === undefined || data === undefined || dataSource(former) !== data)
+    throw new FailedPreconditionError(
+      `${name} would start empty, because the files do not name both the image and the volume that have its data now. Keep both beside x-postgres, or move the data with a dump: see ${guide}`,
+    );
+  const members = writtenSources(after.TaskTemplate);
+  const used = listRecords(view, "volume").find(
+    ({ facts }) => members.includes(facts.name) && facts.copies.length > 0,
+  );
+  if (used !== undefined)
+    throw new FailedPreconditionError(
+      `${used.facts.name} is left from an earlier move, and lacks what ${name} has written since. Give the volumes of the members new names: see ${docsCommand("guides/postgres if-the-move-fails")}`,
+    );
+}
+
+/** The volume or the directory that has the data of the official image, with the place of the data in it. */
+function dataSource({ TaskTemplate: task }: ServiceSpec): string | undefined {
+  const variable = task?.ContainerSpec?.Env?.find((entry) => entry.startsWith("PGDATA="));
+  const folder = variable?.slice("PGDATA=".length) ?? IMAGE_VOLUME;
+  const [mount] = dataMounts(task)
+    .filter(({ Target = "" }) => isWithin(folder, Target))
+    .filter(({ Target = "" }) => !isWithin(folder, IMAGE_VOLUME) || isWithin(Target, IMAGE_VOLUME))
+    .toSorted((a, b) => (b.Target ?? "").length - (a.Target ?? "").length);
+  if (mount === undefined) return undefined;
+  const below = folder.slice(mount.Target?.length);
+  return [mount.Source, mount.VolumeOptions?.Subpath, below].join(":");
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return `${path}/`.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
+}
