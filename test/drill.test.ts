@@ -67,7 +67,7 @@ test("it says for each node what happens, and changes nothing", async () => {
 
     Remedies:
       big: add a host that fits, or relax its placement or reservations (\`skep docs task-details placement\`)
-      db: give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (\`skep docs standbys\`); or replicate the data: \`skep add postgres\` for PostgreSQL (\`skep docs guides/postgres\`), or a bucket or a share for files (\`skep docs data\`); or let it return from a backup with recover_after (\`skep docs backups\`)
+      db: give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (\`skep docs standbys\`); or replicate the data: \`skep add postgres\` for PostgreSQL (\`skep docs database\`), or a bucket or a share for files (\`skep docs data\`); or let it return from a backup with recover_after (\`skep docs backups\`)
       api: if its program allows it, give it at least 2 replicas on different hosts
 
     STACK        WITHOUT   VERDICT

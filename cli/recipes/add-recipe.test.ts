@@ -27,7 +27,9 @@ test("a project gets two lines, once", async () => {
 
 test("a folder without a project gets a Compose file, and the service the chosen name", async () => {
   using folder = new ProjectFolder({ "README.md": "" });
-  expect(await add(folder, "--service=sql")).toContain(`{{secret "sql_password"}}@sql:5432/app`);
+  expect(await add(folder, "--service=sql")).toContain(
+    `{{secret "sql_password" | urlquery}}@sql:5432/app`,
+  );
   expect(stackOf(folder).services.map(({ name }) => name)).toEqual(["sql", "sql-etcd"]);
 });
 

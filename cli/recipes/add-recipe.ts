@@ -19,7 +19,7 @@ import { type RecipeContext, type Survey, surveyProject } from "./project-survey
 import { encode, explainFileError, writeWhole } from "./project-text.js";
 import { updateCommand } from "./recipe-copy.js";
 
-const GUIDE = `${docsCommand("guides/postgres")} covers settings, backups and failures.`;
+const GUIDE = `${docsCommand("database")} covers settings, backups and failures.`;
 
 /** @param chosen the name of the service @throws UsageError, ComposeFileError, BadValueError */
 export function addRecipe(context: RecipeContext, choice: FileChoice, chosen?: string): void {
@@ -101,7 +101,7 @@ function usageOfNew(key: string): string {
   return `Give each service that uses the database these settings, in the form that its driver expects:
 
     environment:
-      DATABASE_URL: 'postgres://app:{{secret "${key}_password"}}@${key}:5432/app?sslmode=disable'
+      DATABASE_URL: 'postgres://app:{{secret "${key}_password" | urlquery}}@${key}:5432/app?sslmode=disable'
     secrets: [${key}_password] # the password is also in /run/secrets/${key}_password
     depends_on:
       ${key}: { condition: service_healthy }

@@ -22,7 +22,7 @@ import { explainFileError, readIfExists, writeWhole } from "./project-text.js";
 import { checkMerged, recordOf } from "./recipe-copy.js";
 import { type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
 
-const HEADER = `# PostgreSQL that survives the loss of any one of three hosts. ${docsCommand("guides/postgres")} shows its guide.
+const HEADER = `# PostgreSQL that survives the loss of any one of three hosts. ${docsCommand("database")} shows its guide.
 # Skep 0.5.0 cannot deploy this file, and says that db needs an image.
 `;
 
@@ -111,6 +111,6 @@ function changedOptions(folder: string, { files }: RecipeRecord): object {
   if (changed.length === 0) return options;
   const paths = changed.map((name) => shownPath(join(folder, name)));
   throw new FailedPreconditionError(
-    `${POSTGRES_KEY} cannot express your changes of ${paths.join(", ")}, so nothing has changed. The copy keeps working, but gets no fixes. To convert it, see ${docsCommand("guides/postgres converting-a-copy")}`,
+    `${POSTGRES_KEY} cannot express your changes of ${paths.join(", ")}, so nothing has changed. The copy keeps working, but gets no fixes. To convert it, see ${docsCommand("postgres-details converting-a-copy")}`,
   );
 }

@@ -8,6 +8,7 @@ import { filterQuery } from "../flags/filter.js";
 import { POSTGRES_CHANGES } from "../stacks/postgres/changes.js";
 import { MAJOR_RELEASE, serverImage } from "../stacks/postgres/images.js";
 import {
+  checkKey,
   etcdKey,
   formerKey,
   RECIPE_KIND,
@@ -51,24 +52,27 @@ export async function withDeployedRecipes(
 }
 
 async function withMove(client: Client, comparison: Comparison): Promise<Project> {
-  const { key, project } = comparison;
-  const former = project.model.services?.get(formerKey(key));
-  if (former === undefined) return project;
+  const { key } = comparison;
+  const former = comparison.project.model.services?.get(formerKey(key));
+  if (former === undefined) return comparison.project;
   const database = deployedService(comparison, key);
+  const hasServer = database !== undefined && !isRecipe(database.Spec);
+  const project = hasServer ? comparison.project : without(comparison.project, [checkKey(key)]);
   const deployed = deployedService(comparison, formerKey(key));
   const hasEnded = deployed !== undefined && (await hasCompleted(client, deployed));
-  if (database !== undefined && isRecipe(database.Spec) && (deployed === undefined || hasEnded))
+  if (database !== undefined && !hasServer && (deployed === undefined || hasEnded))
     return without(project, [formerKey(key)]);
 
   const name = fullName(project, key);
   const { major } = serverImage(former.image ?? "");
-  const dumped = labelOf(project.model.services?.get(key) ?? {}, RECIPE_LABELS.database);
   const lines = [
-    `move the roles and databases of ${former.image ?? ""} into the three members of ${name}, unless they have a database`,
+    `move the roles and databases of ${former.image ?? ""} into the three members of ${name}${hasServer ? "" : ", unless they have a database"}`,
     ...(major === MAJOR_RELEASE ? [] : [`  PostgreSQL ${major} becomes ${MAJOR_RELEASE}`]),
+    ...(hasServer
+      ? [`  ${checkKey(name)} tries the move without the rows, while ${name} still serves`]
+      : []),
     `  ${name} takes no connections until all is loaded, and --timeout must allow for that time`,
-    `  ${name}-former reads the former data and leaves it as it is; its host needs room for two more copies`,
-    `  the nightly dump has only the database ${dumped ?? ""}`,
+    `  ${formerKey(name)} reads the former data and leaves it as it is; its host needs room for two more copies`,
   ];
   if (!hasEnded) return withLines(project, lines);
   // A service that has completed runs again only with another spec.
@@ -110,11 +114,11 @@ function withRevision(comparison: Comparison): Project {
   }
   if (differs(RECIPE_LABELS.kind))
     throw new FailedPreconditionError(
-      `${name} has the data of ${labels[RECIPE_LABELS.kind] ?? ""}, on which the ${RECIPE_KIND} of this Skep cannot start: deploy with the Skep that made it, or follow ${docsCommand("guides/postgres major-upgrades")}`,
+      `${name} has the data of ${labels[RECIPE_LABELS.kind] ?? ""}, on which the ${RECIPE_KIND} of this Skep cannot start: deploy with the Skep that made it, or follow ${docsCommand("postgres-details major-upgrades")}`,
     );
   if (differs(RECIPE_LABELS.database) && service["x-postgres"]?.database === undefined)
     throw new FailedPreconditionError(
-      `${name} has the database ${labels[RECIPE_LABELS.database] ?? ""}, and its backups would be of another, which may be empty: keep POSTGRES_DB and POSTGRES_USER as they were, or name the new one in x-postgres.database`,
+      `${name} has the database ${labels[RECIPE_LABELS.database] ?? ""}, and the files name another, which may be empty: keep POSTGRES_DB and POSTGRES_USER as they were, or name the new one in x-postgres.database`,
     );
   if (revision < RECIPE_REVISION)
     return withLines(project, [

@@ -16,7 +16,7 @@ export const RECIPE_LABELS = {
   settings: "skep.recipe.settings",
 } as const;
 
-/** Marks the service that hands its data over, and only reads its volumes. The value is the full name of the database's service. */
+/** Marks the services that only a move needs. They write to no volume. The value is the full name of the database's service. */
 export const FORMER_LABEL = "skep.recipe.former-of";
 
 export function isRecipe({ Labels }: Pick<ServiceSpec, "Labels">): boolean {

@@ -45,11 +45,16 @@ export class MembersOnEngine implements AsyncDisposable {
     return this.#engine.output(["run", "--rm", ...flags, ...command]);
   }
 
+  /** Starts the file's own service, and checks its move. @returns the log and the exit code of the check */
+  async check(): Promise<string> {
+    const secrets = await this.#prepare();
+    await this.#run("sql-former", "sql", [`--volume=${LABEL}:/data`, OFFICIAL_STAND_IN]);
+    await this.#run("sql-check", "sql-check", ["--init", secrets, IMAGE]);
+    return this.endOf("sql-check");
+  }
+
   async start(): Promise<void> {
-    const args = Object.entries(this.#stack.args!).map((entry) => `--build-arg=${entry.join("=")}`);
-    const flags = ["--quiet", "--network=none", `--cache-from=${DATABASE_IMAGE}`, `--tag=${IMAGE}`];
-    await this.#engine.output(["build", ...flags, ...args, RECIPE_FOLDER]);
-    await this.#engine.output(["network", "create", "--internal", NETWORK]);
+    const secrets = await this.#prepare();
     const [program, ...words] = this.#specOf("sql-former").Command!;
     await this.#run("sql-former", "sql-former", [
       `--volume=${LABEL}:/data`,
@@ -57,7 +62,6 @@ export class MembersOnEngine implements AsyncDisposable {
       OFFICIAL_STAND_IN,
       ...words,
     ]);
-    const secrets = `--volume=${this.#writeSecrets()}:/run/secrets:ro`;
     for (const slot of SLOTS) {
       const aliases = ["--network-alias=sql-etcd", "--network-alias=tasks.sql-etcd"];
       await this.#run("sql-etcd", `db-etcd-${slot}`, ["--init", ...aliases, IMAGE]);
@@ -84,6 +88,21 @@ export class MembersOnEngine implements AsyncDisposable {
   async logOf(container: string): Promise<string> {
     const { stderr, stdout } = await this.#engine.run(["logs", container]);
     return stdout + stderr;
+  }
+
+  /** Builds the image, and creates the network. @returns the flag that mounts the secrets */
+  async #prepare(): Promise<string> {
+    const args = Object.entries(this.#stack.args!).map((entry) => `--build-arg=${entry.join("=")}`);
+    const flags = ["--quiet", "--network=none", `--cache-from=${DATABASE_IMAGE}`, `--tag=${IMAGE}`];
+    await this.#engine.output(["build", ...flags, ...args, RECIPE_FOLDER]);
+    await this.#engine.output(["network", "create", "--internal", NETWORK]);
+    return `--volume=${this.#writeSecrets()}:/run/secrets:ro`;
+  }
+
+  /** Runs a command of the members' backup policy in a member. */
+  runPolicy(member: string, command: "check" | "dump" | "load", redirection = ""): Promise<string> {
+    const line = this.#stack.service("sql").spec.Labels![`skep.backup.shop_sql-member.${command}`]!;
+    return this.exec(member, `{ ${line}; } ${redirection}`);
   }
 
   #run(service: string, name: string, rest: readonly string[]): Promise<string> {

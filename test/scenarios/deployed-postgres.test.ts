@@ -27,10 +27,23 @@ volumes:
   ${rest}`;
 }
 
+/** The check of the move fails with this image, as with one that lacks an extension. */
+const LACKING = "lacking";
+
 const NEW_VOLUMES = "sql-member: { name: member-2 }\n  sql-etcd-member: { name: etcd-2 }";
 
 async function startProject(disks = new SimulatedDisks()): Promise<ReleasedProject> {
   const shop = await ReleasedProject.start({ volumes: disks });
+  shop.swarm.api.store.watch(({ events }) => {
+    for (const event of events) {
+      if (event.type !== "task" || event.after?.status.state !== "running") continue;
+      const { id, revision, serviceId } = event.after;
+      const { Args, Image } =
+        shop.state.revision(serviceId, revision)?.template.ContainerSpec ?? {};
+      if (Args?.[0] === "db-import")
+        void shop.swarm.hosts.end(id, Image?.includes(LACKING) ? 1 : 0);
+    }
+  });
   disks.swarm = shop.swarm;
   for (const name of ["manager1", "n1", "n2"])
     await shop.swarm.report(name, { ContainerOptions: {} });
@@ -83,13 +96,13 @@ test("the members start after the former server has stopped, and the next deploy
   expect(plan.stderr).not.toMatch(/begins to write|without its data/);
 
   await shop.deployed(compose(recipe()));
-  expect(events.slice(2)).toEqual(["end sql", "start sql", "end sql-former"]);
+  expect(events.slice(4)).toEqual(["end sql", "start sql", "end sql-former"]);
   expect(await shop.swarm.tasks("myshop_sql")).toHaveLength(3);
   expect(await shop.swarm.tasks("myshop_sql-former")).toMatchObject([{ NodeID: before!.NodeID }]);
 
   const members = await shop.taskIds("sql");
   const { stderr, stdout } = await shop.deployed(compose(recipe()));
-  expect(stdout).toMatch(/^Plan:\n {2}remove service myshop_sql-former\n(?! {2})/m);
+  expect(stdout).toMatch(/^Plan:\n( {2}remove service myshop_sql-(check|former)\n){2}(?! {2})/m);
   expect(stderr).not.toContain("keeps its old code");
   expect(servicesOf(shop)).toEqual(["sql", "sql-etcd", "web"]);
   expect(await shop.taskIds("sql")).toEqual(members);
@@ -119,6 +132,34 @@ test("neither files without x-postgres nor a rollback return to the former data 
   site.events.length = 0;
   await shop.deployed(compose(recipe(), { rest: NEW_VOLUMES }));
   expect(site.events).toContain("start sql-former");
+});
+
+test("after `stack rm`, the members return to their data unless the former server has run since", async () => {
+  await using site = await start();
+  const { shop } = site;
+  const serve = () => shop.swarm.clock.sleep(60_000, new AbortController().signal);
+  await serve();
+  await shop.deployed(compose(recipe()));
+  await serve();
+  await shop.output("stack rm myshop");
+  await shop.deployed(compose(recipe()), "--plan");
+
+  await shop.deployed(compose());
+  await serve();
+  await shop.output("stack rm myshop");
+  expect((await shop.deploy(compose(recipe()), "--plan")).stderr).toContain(
+    "is left from an earlier move",
+  );
+  await shop.deployed(compose(recipe(), { rest: NEW_VOLUMES }), "--plan");
+});
+
+test("an image that lacks an extension fails while the former server runs, and the same volumes then do", async () => {
+  await using site = await start();
+  const { events, shop } = site;
+  const { status, stderr } = await shop.deploy(compose(recipe("", LACKING)));
+  expect(status, stderr).toBe(1);
+  expect(events).not.toContain("end sql");
+  await shop.deployed(compose(recipe()));
 });
 
 test.each(["./pgdata", "/srv/pgdata"])(
@@ -171,7 +212,7 @@ test("a move that fails is undone, and the former server returns to its volume",
   const { status, stderr } = await shop.deploy(compose(recipe("", "member")));
   expect(status, stderr).toBe(1);
   expect(site.events).toContain("end sql");
-  expect(servicesOf(shop), stderr).toEqual(["sql", "web"]);
+  expect(servicesOf(shop), stderr).toEqual(["sql", "sql-check", "web"]);
   expect((await shop.service("sql")).Spec.TaskTemplate?.ContainerSpec).toMatchObject({
     Image: expect.stringContaining("postgres:16") as string,
     Mounts: [{ Source: "myshop_data" }],

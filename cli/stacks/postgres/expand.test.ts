@@ -59,7 +59,10 @@ test("the members get the service's names, and the former service its image, dat
     "shop_sql_1",
     "sql",
   ]);
-  expect(spec.Labels?.["skep.backup.shop_sql-member.dump"]).toMatch(/pg_dump .* my-shop$/);
+
+  const check = service("sql-check").spec;
+  expect(check.TaskTemplate?.Networks).toEqual([{ Target: "shop_back", Aliases: ["sql-check"] }]);
+  expect(check.EndpointSpec?.Ports ?? []).toEqual([]);
 
   const former = service("sql-former").spec;
   expect(Object.keys(former.Labels!).join()).not.toContain("skep.backup");
@@ -99,13 +102,12 @@ test.each(["POSTGRES_PASSWORD_FILE: /run/secrets/pw", `POSTGRES_PASSWORD: '{{sec
   },
 );
 
-test("an application that creates its own database is asked to name it for the backups", () => {
-  const keys = `image: "postgres:17", ${PASSWORD}`;
-  expect(replaced(keys).warnings).toContain("the backups dump the database postgres");
-  const { args, service, warnings } = replaced(keys, { second: "x-postgres: { database: toots }" });
-  expect(warnings).toBe("");
-  expect(args).toMatchObject({ DB_NAME: "toots", DB_USER: "postgres" });
-  expect(service("sql").spec.Labels?.["skep.backup.shop_sql-member.dump"]).toMatch(/ toots$/);
+test("the backups have all databases, because the application may create its own", () => {
+  const { service } = replaced(`image: "postgres:17", ${PASSWORD}`);
+  expect(service("sql").spec.Labels).toMatchObject({
+    "skep.backup.shop_sql-member.dump": "db-await-replay; db-dump-all",
+    "skep.backup.shop_sql-member.load": "db-load --all",
+  });
 });
 
 test("a server that asks for no password stays so", () => {
@@ -153,17 +155,6 @@ test("a mount that the members do not get is named", () => {
   const keys = `image: "postgres:17", ${PASSWORD}, volumes: ["dumps:/dumps"]`;
   const { warnings } = replaced(keys, { rest: "volumes: { dumps: }" });
   expect(warnings).toContain("the members do not get /dumps");
-});
-
-test("the members get the volume of a second database, with its policy", () => {
-  const { containerOf, service } = replaced(
-    `image: "postgres:17", ${PASSWORD}, volumes: ["reports:/reports"]`,
-    {
-      rest: "volumes: { reports: { x-backup: { replicated: true, dump: a, load: b } } }",
-    },
-  );
-  expect(containerOf("sql").Mounts?.map(({ Target }) => Target)).toEqual(["/data", "/reports"]);
-  expect(service("sql").spec.Labels?.["skep.backup.shop_reports.dump"]).toBe("a");
 });
 
 const OF_17 = `image: "postgres:17", ${PASSWORD}`;

@@ -13,7 +13,6 @@ import { isEnabled } from "../core/services.js";
 import type { Reading } from "../core/shape.js";
 import {
   entryOf,
-  list,
   map,
   type MapNode,
   nodeOf,
@@ -28,7 +27,7 @@ import { POSTGRES_KEY } from "../schema/postgres.js";
 import { service as serviceShape } from "../schema/service.js";
 import { buildArguments } from "./build-arguments.js";
 import { isOwnService, readOwnService } from "./own-service.js";
-import { type Database, etcdKey, formerKey, recipeFile } from "./recipe-file.js";
+import { checkKey, type Database, etcdKey, formerKey, recipeFile } from "./recipe-file.js";
 
 /** The recipe cannot be what the service asks for. */
 export class RecipeError extends ComposeFileError {}
@@ -90,9 +89,8 @@ function withRecipe(root: MapNode, key: string, expansion: Expansion): MapNode {
 
   const path = `services.${key}.${POSTGRES_KEY}.members`;
   const ofMembers = serviceShape.read(mapAt(options, "members"), { ...reading, path });
-  const mounts = splitMounts(root, given);
   const own = database.own
-    ? withEntries(membersOf(given, reading), { volumes: mounts.ofMembers })
+    ? membersOf(given, reading)
     : withEntries(given, { [POSTGRES_KEY]: undefined });
   const etcd = merged(picked(given, ["profiles"]), mapAt(root, "services", etcdKey(key)));
   // A deployment must know whether the user has chosen the database.
@@ -100,19 +98,21 @@ function withRecipe(root: MapNode, key: string, expansion: Expansion): MapNode {
   let project = withService(root, key, merged(merged(own, ofMembers), chosen));
   project = withService(project, etcdKey(key), merged(ofMembers, etcd));
   if (database.movesIn) {
-    const former = withEntries(given, { volumes: mounts.ofFormer });
-    project = withService(project, formerKey(key), formerOf(former, reading));
-    project = withoutBackups(project, former);
-    warnOfMounts(key, former, reading);
+    project = withService(project, checkKey(key), checkOf(given, ofMembers, reading));
+    project = withService(project, formerKey(key), formerOf(given, reading));
+    project = withoutBackups(project, given);
+    warnOfMounts(key, given, reading);
   }
   return composeFile.merge(recipe, project, "compose");
 }
 
-/** The tags on the file's own service are meant for the keys of that service, and those of `members` for both services. */
-function tagsForRecipe(written: YamlNode, { key, own }: Database): YamlNode[] {
+/** The tags on the file's own service are meant for the keys of that service, and those of `members` for all with the recipe's image. */
+function tagsForRecipe(written: YamlNode, { key, movesIn, own }: Database): YamlNode[] {
   const members = mapAt(written, "services", key, POSTGRES_KEY, "members");
   const services = map(
-    [key, etcdKey(key)].map((name) => [name, members] as const),
+    [key, etcdKey(key), ...(movesIn ? [checkKey(key)] : [])].map(
+      (name) => [name, members] as const,
+    ),
     members,
   );
   return [
@@ -127,7 +127,7 @@ function readDatabase(root: MapNode, key: string, expansion: Expansion): Databas
   const model = composeFile.valueOf(root);
   const service = serviceShape.valueOf(given);
   const own = isOwnService(service) ? readOwnService({ key, service, model, readText }) : undefined;
-  for (const added of [etcdKey(key), formerKey(key)])
+  for (const added of [etcdKey(key), ...(service.image ? [checkKey(key), formerKey(key)] : [])])
     if (model.services?.get(added)?.image !== undefined)
       throw new ComposeFileError(`the recipe needs the name ${added}: rename that service`);
   const secret = `${key}_password`;
@@ -136,11 +136,6 @@ function readDatabase(root: MapNode, key: string, expansion: Expansion): Databas
       `the recipe needs the name of the secret ${secret}: rename that secret, or name it in POSTGRES_PASSWORD_FILE`,
     );
   const options = service[POSTGRES_KEY] ?? {};
-  if (own?.namesDatabase === false && options.database === undefined)
-    expansion.reading.problems.warn(
-      positionOf(given, [POSTGRES_KEY]),
-      `services.${key} has no POSTGRES_DB, so the backups dump the database ${own.database}: name the application's database in ${POSTGRES_KEY}.database`,
-    );
   const written = entryOf(entryOf(given, POSTGRES_KEY), "patroni");
   const patroni = written && plainOf(written);
   // A later Skep must get the same digest, so it covers only what the user has written.
@@ -162,33 +157,28 @@ function readDatabase(root: MapNode, key: string, expansion: Expansion): Databas
   };
 }
 
-/** A volume with a policy for replicated data is meant for the members, such as that of a second database. */
-function splitMounts(root: MapNode, given: MapNode): Record<"ofFormer" | "ofMembers", YamlNode> {
-  const mounts = entryOf(given, "volumes");
-  const items = mounts?.kind === "list" ? mounts.items : [];
-  const isReplicated = (mount: YamlNode): boolean => {
-    const policy = mapAt(root, "volumes", textOf(entryOf(mount, "source")) ?? "", "x-backup");
-    return textOf(entryOf(policy, "replicated")) === "true";
-  };
-  return {
-    ofFormer: list(
-      items.filter((mount) => !isReplicated(mount)),
-      given,
-    ),
-    ofMembers: list(items.filter(isReplicated), given),
-  };
-}
-
 /** The members have host names of their own, so the service's host name becomes an alias. */
 function membersOf(given: MapNode, reading: Reading): MapNode {
   const hostname = textOf(entryOf(given, "hostname"));
-  const names = [...(serviceShape.valueOf(given).networks?.keys() ?? [])];
   const attachment = hostname === undefined ? null : { aliases: [hostname] };
-  const networks = (names.length > 0 ? names : ["default"]).map((name) => [name, attachment]);
+  const networks = networksOf(given).map((name) => [name, attachment]);
   const added = nodeOf({ networks: Object.fromEntries(networks) as object }, given);
   const deploy = picked(mapAt(given, "deploy"), ["resources"]);
   const kept = withEntries(picked(given, KEYS_OF_MEMBERS), { deploy });
   return mapAt(merged(kept, serviceShape.read(added, reading)));
+}
+
+/** The check has the members' image. It reaches the running server as a client does, and has none of its aliases. */
+function checkOf(given: MapNode, ofMembers: YamlNode, reading: Reading): YamlNode {
+  const networks = serviceShape.read(nodeOf({ networks: networksOf(given) }, given), reading);
+  const image = picked(mapAt(ofMembers), ["build", "image", "platform", "pull_policy"]);
+  const deploy = picked(mapAt(ofMembers, "deploy"), ["placement"]);
+  return merged(merged(picked(given, ["profiles"]), withEntries(image, { deploy })), networks);
+}
+
+function networksOf(given: MapNode): string[] {
+  const names = [...(serviceShape.valueOf(given).networks?.keys() ?? [])];
+  return names.length > 0 ? names : ["default"];
 }
 
 /** The entrypoint replaces the image's command too. The constraints may be what finds the data. */

@@ -15,8 +15,6 @@ export type Password =
 export interface OwnService {
   readonly user: string;
   readonly database: string;
-  /** Without `POSTGRES_DB`, many applications create a database of their own. */
-  readonly namesDatabase: boolean;
   /** Undefined if the server asks for none. */
   readonly password: Password | undefined;
   /** `md5` also accepts SCRAM, and lets in the roles whose passwords a release before 14 has stored. */
@@ -63,11 +61,9 @@ export function readOwnService(input: OwnServiceInput): OwnService {
   const password = passwordOf(input);
   if (password === undefined && !isTrusting)
     throw new ComposeFileError("set POSTGRES_PASSWORD, as the image requires", "environment");
-  const database = nameIn(input, "POSTGRES_DB");
   return {
     user,
-    database: database ?? user,
-    namesDatabase: database !== undefined,
+    database: nameIn(input, "POSTGRES_DB") ?? user,
     password,
     authMethod: isTrusting ? "trust" : "md5",
     settings: settingsOf(input.service),

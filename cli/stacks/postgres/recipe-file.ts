@@ -18,7 +18,7 @@ export interface Database {
   readonly stack: string;
   /** The key of the service. */
   readonly key: string;
-  /** The database that the backups dump. */
+  /** The database in which `setup` runs. */
   readonly name: string;
   /** Undefined if the service was not written for the official image. */
   readonly own: OwnService | undefined;
@@ -33,19 +33,26 @@ export function etcdKey(key: string): string {
   return `${key}-etcd`;
 }
 
+export function checkKey(key: string): string {
+  return `${key}-check`;
+}
+
 export function formerKey(key: string): string {
   return `${key}-former`;
 }
 
 export function recipeFile(database: Database): object {
-  const { key, name, own } = database;
+  const { key, own } = database;
   const generated = { "x-generate": true };
   const { password = { definition: generated } } = own ?? {};
   return {
     services: {
       [key]: databaseService(database),
       [etcdKey(key)]: etcdService(database),
-      ...(database.movesIn && { [formerKey(key)]: formerService(database) }),
+      ...(database.movesIn && {
+        [checkKey(key)]: checkService(database),
+        [formerKey(key)]: formerService(database),
+      }),
     },
     // etcd asks for no password, so nothing else may be on this network.
     networks: { [`${key}-private`]: { internal: true, name: privateNetwork(database) } },
@@ -55,9 +62,7 @@ export function recipeFile(database: Database): object {
           replicated: true,
           schedule: "30 2 * * *",
           verify: "0 5 * * 0",
-          dump: `db-await-replay; pg_dump --format=custom --compress=0 ${name}`,
-          load: "db-load",
-          check: `pg_amcheck --install-missing ${name}`,
+          ...backupCommands(database),
           archive: "db-archive",
           archive_secret: "db_archive",
         },
@@ -72,15 +77,30 @@ export function recipeFile(database: Database): object {
   };
 }
 
+/** The user of the official image is a superuser, and applications create further databases and roles with it. */
+function backupCommands({ name, own }: Database): object {
+  if (own !== undefined)
+    return {
+      dump: "db-await-replay; db-dump-all",
+      load: "db-load --all",
+      check: "pg_amcheck --install-missing --all",
+    };
+  return {
+    dump: `db-await-replay; pg_dump --format=custom --compress=0 ${name}`,
+    load: "db-load",
+    check: `pg_amcheck --install-missing ${name}`,
+  };
+}
+
 /** Skep checks a task on its first network, in the order of their names. */
 function privateNetwork({ key, stack }: Database): string {
   return `0-${stack}_${key}-private`;
 }
 
 /** No member has a health check, because that would stop it while it changes its role. */
-function member({ buildArguments: args }: Database, labels: object = {}): object {
+function member(database: Database, labels: object = {}): object {
   return {
-    build: { context: recipePath("postgres"), args, "x-reuse": true },
+    build: buildOf(database),
     init: true,
     "x-min-available": 2,
     deploy: {
@@ -93,10 +113,17 @@ function member({ buildArguments: args }: Database, labels: object = {}): object
   };
 }
 
+function buildOf({ buildArguments: args }: Database): object {
+  return { context: recipePath("postgres"), args, "x-reuse": true };
+}
+
+function passwordSecret({ key, own }: Database): string {
+  return own?.password && "source" in own.password ? own.password.source : `${key}_password`;
+}
+
 function databaseService(database: Database): object {
   const { key, movesIn, own, variables } = database;
-  const password =
-    own?.password && "source" in own.password ? own.password.source : `${key}_password`;
+  const password = passwordSecret(database);
   // A role has one password, and the members log in to each other as postgres.
   const adminPassword = own?.user === "postgres" ? password : `${key}_admin_password`;
   return {
@@ -130,7 +157,7 @@ function databaseService(database: Database): object {
 }
 
 function etcdService(database: Database): object {
-  const { key, variables } = database;
+  const { key, movesIn, variables } = database;
   return {
     ...member(database),
     command: ["etcd-start"],
@@ -142,7 +169,25 @@ function etcdService(database: Database): object {
     },
     networks: [`${key}-private`],
     volumes: [`${key}-etcd-member:/data`],
+    // The members wait for etcd, so a check that fails leaves no volume of either behind.
+    ...(movesIn && {
+      depends_on: { [checkKey(key)]: { condition: "service_completed_successfully" } },
+    }),
     "x-ready": { path: "/health", port: 2379, interval: "2s", retries: 2, deadline: "1h" },
+  };
+}
+
+/** The job loads the schema of the running server into a scratch database, before that server stops. */
+function checkService(database: Database): object {
+  const { key, stack } = database;
+  return {
+    build: buildOf(database),
+    command: ["db-import", "--check"],
+    environment: { DB_FORMER: key },
+    init: true,
+    restart: "no",
+    secrets: [{ source: passwordSecret(database), target: "db_password" }],
+    deploy: { labels: { [FORMER_LABEL]: `${stack}_${key}` } },
   };
 }
 

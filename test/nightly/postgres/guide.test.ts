@@ -1,4 +1,5 @@
-// The commands of docs/guides/postgres.md, and what it promises of ports and deployments. The tests share one database.
+// The commands of docs/guides/database.md and docs/reference/postgres-details.md, and what they promise of ports and deployments.
+// The tests share one database.
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -23,6 +24,8 @@ const LOG_IN_FOREVER = `while sleep 0.5; do
   PGPASSWORD=$$(cat /run/secrets/db_password) psql -Atc "select 'logged in'"
 done`;
 
+const ASK_BY_URL = `sh -c 'env -i $(command -v psql) "$DATABASE_URL" -Atc "select current_user"'`;
+
 /** The stand-in for the official image has its data in /data. */
 const PUBLISHED_FILE = `name: wiki
 services:
@@ -31,7 +34,7 @@ services:
     pull_policy: never
     command: [sleep, infinity]
     stop_signal: SIGKILL
-    environment: { PGHOST: sql, PGUSER: wiki, PGPASSWORD: secret }
+    environment: { PGHOST: sql, PGUSER: wiki, PGPASSWORD: pass@word }
     depends_on: [sql]
   sql:
     image: postgres:17
@@ -40,11 +43,19 @@ services:
     environment:
       PGDATA: /data/17
       POSTGRES_USER: wiki
-      POSTGRES_PASSWORD: secret
+      POSTGRES_PASSWORD: pass@word
       INIT_SQL: copy (select 'host all all all scram-sha-256') to program 'cat >> pg_hba.conf'
     volumes: ["data:/data"]
 volumes:
   data:
+`;
+
+const ADDITIONS = `services:
+  sql: { x-postgres: { members: ${OFFLINE_MEMBERS} } }
+  worker:
+    extends: { file: wiki.yaml, service: app }
+    environment: !override { DATABASE_URL: 'postgres://wiki:{{secret "sql_password" | urlquery}}@sql/wiki' }
+    secrets: [sql_password]
 `;
 
 type Sections = Partial<Record<"services" | "volumes", object>>;
@@ -92,16 +103,31 @@ describeWithLab("the guide to PostgreSQL", () => {
         });
   }
 
+  let repository: Promise<unknown> | undefined;
+  function provideRepository(): Promise<unknown> {
+    repository ??= Promise.all(HOSTS.map((host) => importResticImage(cluster.engineOn(host)))).then(
+      () =>
+        shell(
+          'mkdir repository; echo secret > password; skep backup setup "$PWD/repository" --password-file password',
+        ),
+    );
+    return repository;
+  }
+
   beforeAll(async () => {
     await cluster.skepOn("host1").output(["swarm", "update", "--silence-limit=20s"]);
-    const compose = { services: { web: APPLICATION } };
+    const { services } = parse(blocksOf("Add a new database", "yaml")[0]!) as {
+      services: { web: { environment: object } };
+    };
+    const environment = { ...APPLICATION.environment, ...services.web.environment };
+    const compose = { services: { web: { ...services.web, ...APPLICATION, environment } } };
     database = await RunningDatabase.start(cluster.lab, { stack: "shop", compose });
     await ask("create table orders as select 'honey' as item");
   }, SET_UP_TIMEOUT_MS);
 
   describe("on three hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
     test("the application reaches only port 5432, needs a password, and is no superuser", async () => {
-      expect(await follow("Connecting")).toMatch(/PostgreSQL 17.*Quorum Standby/s);
+      expect(await follow("Add a new database", 2)).toMatch(/PostgreSQL 17.*Quorum Standby/s);
       const addresses = (await allMembers()).flatMap(({ task }) =>
         task.NetworksAttachments!.map(({ Addresses }) => Addresses![0]!.split("/")[0]!),
       );
@@ -115,6 +141,7 @@ describeWithLab("the guide to PostgreSQL", () => {
         expect(stderr).toContain("no password supplied");
       }
       expect(await ask("show is_superuser")).toBe("off");
+      expect(await shell(`skep exec -T web ${ASK_BY_URL}`)).toContain("app");
     });
 
     test("a standby may not be promoted while the other one follows the primary", async () => {
@@ -183,24 +210,21 @@ describeWithLab("the guide to PostgreSQL", () => {
     });
 
     test("a backup is verified, and restored under a connection and after the loss of all volumes", async () => {
-      for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
-      await shell(
-        'mkdir repository; echo secret > password; skep backup setup "$PWD/repository" --password-file password',
-      );
-      await follow("Backups");
+      await provideRepository();
+      await follow("Back it up");
       await ask("delete from orders; create view later as table orders");
       const connection = inApplication(database, "psql", "-c", "select pg_sleep(1000)");
       await eventuallyPasses(async () => {
         expect(await ask("select wait_event from pg_stat_activity")).toContain("PgSleep");
       });
-      await follow("Backups", 1);
+      await follow("Restoring a dump");
       expect((await connection).stderr).toContain("terminating connection");
       expect(await ask("select item, to_regclass('later') from orders")).toBe("honey|");
 
       await removeVolumes(HOSTS);
       await shell("skep deploy");
       expect(await ask("select to_regclass('orders')")).toBe("");
-      await follow("Backups", 1);
+      await follow("Restoring a dump");
       expect(await ask("table orders")).toBe("honey");
     });
 
@@ -307,20 +331,38 @@ describeWithLab("the guide to PostgreSQL", () => {
         await cluster.engineOn(host).output(["tag", OFFICIAL_STAND_IN, "postgres:17"]);
       }
       writeFileSync(join(database.folder, "wiki.yaml"), PUBLISHED_FILE);
-      const inClient = (sql: string) => shell(`skep exec -T wiki_app psql -qAtc "${sql}"`);
+      const inClient = (sql: string, name = "wiki") =>
+        shell(`skep exec -T wiki_app psql -qAtc "${sql}" ${name}`);
       await shell("skep deploy -c wiki.yaml");
-      await eventuallyPasses(() => inClient("create table pages as select 'home' as title"));
+      await eventuallyPasses(() => inClient("create database pages"));
+      await inClient("create table pages as select 'home' as title", "pages");
+      await inClient(
+        "create extension pgcrypto; update pg_extension set extname = 'vector' where extname = 'pgcrypto'",
+      );
 
-      await shell("skep add postgres -c wiki.yaml -c skep.yaml");
-      const offline = `services: { sql: { x-postgres: { members: ${OFFLINE_MEMBERS} } } }`;
-      writeFileSync(join(database.folder, "offline.yaml"), offline);
-      const deploy = "skep deploy -c wiki.yaml -c skep.yaml -c offline.yaml";
-      await shell(deploy);
-      expect(await inClient("select title, current_user from pages")).toBe("home|wiki");
+      await shell("skep add postgres --service=sql -c wiki.yaml -c skep.yaml");
+      writeFileSync(join(database.folder, "additions.yaml"), ADDITIONS);
+      const deploy = "skep deploy -c wiki.yaml -c skep.yaml -c additions.yaml";
+      const started = await inClient("select pg_postmaster_start_time()");
+      await expect(shell(deploy)).rejects.toThrow("The database wiki uses vector");
+      expect(await inClient("select pg_postmaster_start_time()")).toBe(started);
+      await inClient("drop extension vector");
+      const output = await shell(`${deploy} 2>&1`);
+      expect(await inClient("select title, current_user from pages", "pages")).toBe("home|wiki");
       expect(await inClient("select count(*) from pg_stat_replication")).toBe("2");
+      expect(await shell(`skep exec -T wiki_worker ${ASK_BY_URL}`)).toBe("wiki");
+      expect(output + (await shell("skep service inspect wiki_worker wiki_sql"))).not.toMatch(
+        /pass(@|%40)word/,
+      );
       await expect(shell("skep deploy -c wiki.yaml")).rejects.toThrow("is a replicated PostgreSQL");
       expect(await shell(deploy)).toContain("remove service wiki_sql-former");
       expect(await database.skep("volume", "ls")).toContain("wiki_data");
+
+      await provideRepository();
+      await shell("skep backup run wiki_sql-member; skep backup verify wiki_sql-member");
+      await inClient("drop database pages");
+      await shell("skep backup restore --yes wiki_sql-member");
+      expect(await inClient("table pages", "pages")).toBe("home");
     });
   });
 });

@@ -35,6 +35,13 @@ const DATA = `
   select lo_from_bytea(4711, 'picture');
   create database "a=b c" owner reporter template template0 locale_provider icu icu_locale 'de';`;
 
+const WITH_VECTOR =
+  "create extension pgcrypto; update pg_extension set extname = 'vector' where extname = 'pgcrypto';";
+
+/** The official image has this rule, and its stand-in lacks it. */
+const FOR_CLIENTS =
+  "copy (select 'host all all all scram-sha-256') to program 'cat >> pg_hba.conf';";
+
 const CHECKSUM =
   "shopt -s globstar; for file in /data/**; do [[ -d $file ]] || cat $file; done | sha256sum";
 
@@ -88,7 +95,7 @@ describeWithEngine("the place of a project's own PostgreSQL", (socket) => {
       expect(await members.onVolume(CHECKSUM)).toBe(before);
     });
 
-    test("at the first deployment, as postgres in the database postgres, which a backup then replaces", async () => {
+    test("at the first deployment, as postgres, and a backup has the databases that the application creates", async () => {
       await using members = new MembersOnEngine(engine, {
         POSTGRES_PASSWORD: "secret",
         INIT_SQL: "create table orders as select 'honey' as item",
@@ -98,21 +105,32 @@ describeWithEngine("the place of a project's own PostgreSQL", (socket) => {
       const ask = (sql: string) =>
         members.exec("db-2", `PGPASSWORD=secret psql --host=db-1 -qAtc "${sql}"`);
       expect(await ask("table orders")).toBe("honey");
-      await members.exec("db-1", "pg_dump --format=custom postgres > /tmp/dump");
+      await ask("create database toots");
+      await members.exec("db-1", "psql toots -c 'create table posts as select 7'");
+      await members.runPolicy("db-1", "dump", "> /tmp/dump");
       await ask("drop table orders");
-      await members.exec("db-1", "db-load < /tmp/dump");
+      await ask("drop database toots");
+      await members.runPolicy("db-1", "load", "< /tmp/dump");
+      await members.runPolicy("db-1", "check");
       await untilReady(members);
+      expect(await members.exec("db-1", "psql toots -Atc 'table posts'")).toBe("7");
       expect(await ask("update orders set item = item returning item")).toBe("honey");
       expect(await ask("select timeline_id from pg_control_checkpoint()")).toBe("1");
     });
 
+    test.each([
+      ["", /The schema of sql loads.*exit 0$/s],
+      [WITH_VECTOR, /The database my-shop uses vector: .*exit 1$/s],
+      [`alter role "my-shop" password 'other';`, /POSTGRES_PASSWORD must be .*exit 1$/s],
+    ])("after a check of the running server: %s", async (sql, result) => {
+      await using members = new MembersOnEngine(engine, SHOP);
+      await members.onVolume(written(`${FOR_CLIENTS}${sql || DATA}`));
+      expect(await members.check()).toMatch(result);
+    });
+
     test("by no member if the image lacks an extension", async () => {
       await using members = new MembersOnEngine(engine, SHOP);
-      await members.onVolume(
-        written(
-          "create extension pgcrypto; update pg_extension set extname = 'vector' where extname = 'pgcrypto';",
-        ),
-      );
+      await members.onVolume(written(WITH_VECTOR));
       await members.start();
       expect(await members.endOf("db-1")).toMatch(
         /The database my-shop uses vector: add the Debian package to `packages` of x-postgres.\nexit 1$/,

@@ -190,6 +190,29 @@ describeWithEngine("the recipe's programs", (socket) => {
       ]);
     });
 
+    test("brings all databases with their roles, privileges and settings to an empty server, or none", () => {
+      const output = runWithServer(`
+        psql -q --file=prepare.sql -c "create role reader login password 'a'" -c 'create database "a=b/c" owner reader'
+        psql -q old -c "grant select on words to reader; grant create on database old to reader; alter database old set work_mem = '7MB'"
+        db-dump-all > /tmp/all.tar
+        psql -q -c 'drop database old' -c 'drop database "a=b/c"' -c 'drop role reader'
+        all() { psql -Atc "select string_agg(datname || ':' || datdba::regrole, ' ' order by datname) from pg_database where oid > 5"; }
+        head -c 500000 /tmp/all.tar | db-load --all; echo "exit $?"; all
+        db-load --all < /tmp/all.tar; all
+        psql -U reader old -qAtc "create schema mine; select string_agg(word, '' order by word), current_setting('work_mem') from words"
+        db-dump-all | tar --list | cut -d/ -f1 | uniq | paste -s -d' '
+        tar --extract --to-stdout --file=/tmp/all.tar old | pg_restore --list | grep -c 'TABLE DATA'`);
+      expect(output.split("\n").slice(-7)).toEqual([
+        expect.stringContaining("incomplete"),
+        "exit 86",
+        "app:app",
+        "a=b/c:reader app:app app_replaced:app old:postgres",
+        "aBc|7MB",
+        "roles.sql a%3Db%2Fc app old the end",
+        "2",
+      ]);
+    });
+
     test("leaves nothing behind if it fails or is ended", () => {
       const output = runWithServer(`
         head -c -100 /tmp/old.dump | db-load; databases

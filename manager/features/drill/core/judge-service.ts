@@ -57,7 +57,13 @@ export function judgeService(loss: SimulatedLoss, facts: ServiceFacts): Observat
     return [unchecked("not-ready", reason, findCause(name))];
   }
   if (hasPrimaryCheck(template) && primary === undefined)
-    return [unchecked("not-ready", "even now it has no primary", `see ${docsCommand("primary")}`)];
+    return [
+      unchecked(
+        "not-ready",
+        "even now it has no primary",
+        `see ${docsCommand("postgres-details other-replicated-databases")}`,
+      ),
+    ];
   if (lost.length === 0) return [];
   // Without a minimum, nothing says that other tasks have the data of a task that is recovered.
   const needsRecovery = minimum === 0 && starting.some(({ Outcome }) => Outcome === "recovers");

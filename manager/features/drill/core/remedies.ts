@@ -3,7 +3,7 @@ import { docsCommand } from "../../../../shared/model/docs-command.js";
 
 export const MORE_MANAGERS = `have at least three reachable managers, of which most are left after a loss: \`skep node promote NODE\` (${docsCommand("host-details managers-and-the-quorum")})`;
 
-export const KEEP_DATA = `replicate the data: \`skep add postgres\` for PostgreSQL (${docsCommand("guides/postgres")}), or a bucket or a share for files (${docsCommand("data")})`;
+export const KEEP_DATA = `replicate the data: \`skep add postgres\` for PostgreSQL (${docsCommand("database")}), or a bucket or a share for files (${docsCommand("data")})`;
 
 export const ADD_STANDBY = `give its volumes \`x-standby: true\`, so that it starts on another host, and loses only its last seconds of writes (${docsCommand("standbys")})`;
 

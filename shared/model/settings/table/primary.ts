@@ -9,7 +9,7 @@ const PERIOD = { ...DURATION, ...durationUpTo(HOUR_MS, "a duration from 100ms to
 export const PRIMARY = group(
   {
     title: "Primary",
-    page: "guides/primary.md",
+    page: "reference/postgres-details.md#other-replicated-databases",
     place: "container",
     labelPrefix: "skep.primary",
     flagPrefix: "primary",

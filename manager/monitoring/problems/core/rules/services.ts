@@ -85,7 +85,7 @@ function missingPrimary(
     ...serviceSubject(service),
     severity: "critical",
     cause: `Service ${name} has ${primary.claims === "none" ? "no primary" : "several primaries"}: ${primary.text}`,
-    remedy: `\`skep service explain ${name}\` shows what each task claims, and \`skep service logs --tail 50 ${name}\` shows why. The tasks elect their primary themselves, so bring back those that are missing, or repair the check: see ${docsCommand("primary")}.`,
+    remedy: `\`skep service explain ${name}\` shows what each task claims, and \`skep service logs --tail 50 ${name}\` shows why. The tasks elect their primary themselves, so bring back those that are missing, or repair the check: see ${docsCommand("postgres-details other-replicated-databases")}.`,
     opensAfterMs: Math.max(DAMPING_MS, changeGraceMs(view, service)),
     causedBy: [
       ...(followsFromTasks ? taskCauses(name) : (tasks?.causedBy ?? [])),

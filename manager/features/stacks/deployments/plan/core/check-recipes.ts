@@ -14,6 +14,8 @@ import {
   swapsRecipe,
 } from "../../../../../../shared/model/recipe.js";
 import { serviceName } from "../../../../../../shared/model/service.js";
+import type { VolumeFacts } from "../../../../../../shared/records/volume.js";
+import { SERVING_AFTER_MS } from "../../../../../scheduling/volumes/core/model/volume-use.js";
 import { checkReadableByManagers } from "../../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { listRecords } from "../../../../../store/records/core/read-records.js";
@@ -29,6 +31,7 @@ export function checkRecipes(view: StoreView, change: SpecChange): string[] {
   const warnings: string[] = [];
   for (const after of change.after) {
     const before = change.before.find(({ Name }) => Name === after.Name);
+    if (before === undefined && isRecipe(after)) checkReturn(view, after, change.after);
     if (before === undefined || isRecipe(before) === isRecipe(after)) continue;
     const name = serviceName(after);
     if (isRecipe(after)) {
@@ -53,22 +56,53 @@ function checkMove(
   wanted: readonly ServiceSpec[],
 ): void {
   const name = serviceName(after);
-  const guide = docsCommand("guides/postgres moving-a-database-in");
+  const guide = docsCommand("postgres-details moving-a-dump-in");
   checkReadableByManagers(view, RECIPE_FORMAT);
-  const former = wanted.find(({ Labels }) => Labels?.[FORMER_LABEL] === name);
   const data = dataSource(before);
-  if (former === undefined || data === undefined || dataSource(former) !== data)
+  if (data === undefined || !servicesOfMove(name, wanted).map(dataSource).includes(data))
     throw new FailedPreconditionError(
       `${name} would start empty, because the files do not name both the image and the volume that have its data now. Keep both beside x-postgres, or move the data with a dump: see ${guide}`,
     );
-  const members = writtenSources(after.TaskTemplate);
-  const used = listRecords(view, "volume").find(
-    ({ facts }) => members.includes(facts.name) && facts.copies.length > 0,
-  );
-  if (used !== undefined)
-    throw new FailedPreconditionError(
-      `${used.facts.name} is left from an earlier move, and lacks what ${name} has written since. Give the volumes of the members new names: see ${docsCommand("guides/postgres if-the-move-fails")}`,
+  const [used] = volumesOf(view, [after]);
+  if (used !== undefined) throw leftFromEarlierMove(used, name);
+}
+
+/** The service was removed, so only the records of the volumes tell whether the members or the former server ran last. */
+function checkReturn(view: StoreView, after: ServiceSpec, wanted: readonly ServiceSpec[]): void {
+  const name = serviceName(after);
+  const members = volumesOf(view, [after]);
+  const [first] = members;
+  if (first === undefined) return;
+  const lastWriteMs = (volumes: readonly VolumeFacts[]): number =>
+    Math.max(
+      ...volumes
+        .flatMap(({ writers = [] }) => writers)
+        .filter(({ service }) => service === name)
+        .map(({ leftAtMs = Infinity }) => leftAtMs),
     );
+  const createdAtMs = members.flatMap(({ copies }) => copies.map(({ origin }) => origin.atMs));
+  const membersMs = Math.max(lastWriteMs(members), Math.min(...createdAtMs));
+  const formerMs = lastWriteMs(volumesOf(view, servicesOfMove(name, wanted)));
+  // The record of the former volume may be a moment later than the creation of the members.
+  if (formerMs > membersMs + SERVING_AFTER_MS) throw leftFromEarlierMove(first, name);
+}
+
+function servicesOfMove(name: string, wanted: readonly ServiceSpec[]): ServiceSpec[] {
+  return wanted.filter(({ Labels }) => Labels?.[FORMER_LABEL] === name);
+}
+
+/** The existing volumes that these services would write to. */
+function volumesOf(view: StoreView, specs: readonly ServiceSpec[]): VolumeFacts[] {
+  const names = specs.flatMap(({ TaskTemplate }) => writtenSources(TaskTemplate));
+  return listRecords(view, "volume")
+    .map(({ facts }) => facts)
+    .filter(({ copies, name }) => names.includes(name) && copies.length > 0);
+}
+
+function leftFromEarlierMove(volume: VolumeFacts, service: string): FailedPreconditionError {
+  return new FailedPreconditionError(
+    `${volume.name} is left from an earlier move, and lacks what ${service} has written since. Give the volumes of the members new names: see ${docsCommand("postgres-details if-the-move-fails")}`,
+  );
 }
 
 /** The volume or the directory that has the data of the official image, with the place of the data in it. */
