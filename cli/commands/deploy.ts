@@ -30,12 +30,11 @@ export const deployCommand = defineCommand({
     const { checkRenamedStack, checkStackName } = await import("../stacks/check-stack-name.js");
     const { buildStack, deploy } = await import("../stacks/deploy.js");
     const { withDeployedRecipes } = await import("../recipes/deployed-recipes.js");
-    const { readProject } = await import("../stacks/read-project.js");
+    const { readForCluster } = await import("../stacks/read-for-cluster.js");
     const { fullReport } = await import("../stacks/releases/reports.js");
     const { withRollbackGuard } = await import("../stacks/releases/rollback-guard.js");
-    const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
     await withRollbackGuard(context, { stackName, flags }, async (attempt) => {
-      const project = readProject(context, flags, reading);
+      const project = await readForCluster(context, flags, { stackName });
       await attempt?.update({ stacks: [project.name.trim()] });
       checkRecipes(context, project.composePaths, flags);
       if (argument !== undefined) await checkStackName(context, project, flags);

@@ -15,7 +15,7 @@ import { encryptionOf } from "../stacks/encryption.js";
 import { withGeneratedSecrets } from "../stacks/generated-secrets.js";
 import { ImageResolver } from "../stacks/image-resolver.js";
 import type { Project } from "../stacks/project.js";
-import { readProject } from "../stacks/read-project.js";
+import { readForCluster } from "../stacks/read-for-cluster.js";
 import { resolveServices } from "../stacks/resolve-services.js";
 import { type StackService, type StackSpec, stackSpec } from "../stacks/specs/stack-spec.js";
 import { missingNetworks, withoutData } from "../stacks/wanted-release.js";
@@ -33,7 +33,7 @@ interface Wanted {
 /** @throws UsageError, ComposeFileError */
 export async function specFromFile(context: CommandContext, wanted: Wanted): Promise<ServiceSpec> {
   const { existing, flags, service: name, stack } = wanted;
-  const mounted = await withDirectories(context, read(context, wanted));
+  const mounted = await withDirectories(context, await read(context, wanted));
   const { builds, project } = planBuilds(mounted.project, [name]);
   const { localImages = [], variables } = project;
   const whole = stackSpec(stack, project, {
@@ -70,10 +70,9 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   });
 }
 
-function read(context: CommandContext, { flags, service, stack }: Wanted): Project {
-  const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
+async function read(context: CommandContext, { flags, service, stack }: Wanted): Promise<Project> {
   try {
-    return readProject(context, flags, { ...reading, service, stackName: stack });
+    return await readForCluster(context, flags, { service, stackName: stack });
   } catch (cause) {
     if (!(cause instanceof UsageError) || flags.build === true) throw cause;
     throw new UsageError(`stack ${stack} has no service ${service}, and ${cause.message}`, {

@@ -1,5 +1,5 @@
 /** Chooses the Compose files, the env files and the folder of a project, as Compose does. */
-import { delimiter, dirname, join, relative, resolve } from "node:path";
+import { basename, delimiter, dirname, join, relative, resolve } from "node:path";
 
 import type { Environment } from "../daemon/endpoint.js";
 import { UsageError } from "../errors.js";
@@ -28,6 +28,10 @@ export interface FileChoice {
 export interface FoundFiles {
   /** The paths of the Compose files. The list is empty outside a project. */
   readonly paths: readonly string[];
+  /** Whether neither `-c` nor `COMPOSE_FILE` has named the files. */
+  readonly isSearched: boolean;
+  /** The override file beside a file that was searched for. It is not among `paths`. */
+  readonly override?: string | undefined;
   /** Relative paths in the files start here. */
   readonly folder: string;
   /** The env files that were named in place of `.env`. */
@@ -52,21 +56,26 @@ export function findFiles(choice: FileChoice, files: ProjectFiles): FoundFiles {
   const startFolder = folderOf(choice.files);
   const own = variablesOf(env);
   const startVariables = isDisabled ? own : files.variables(startFolder, envFiles, own);
-  const { paths, notes } = choice.files
+  const named = choice.files
     ? { paths: choice.files, notes: [] }
-    : (namedFiles(startVariables, files) ?? defaultFile(startFolder, files));
+    : namedFiles(startVariables, files);
+  const { paths, override, notes }: Paths = named ?? defaultFile(startFolder, files);
   const folder = folderOf(paths);
   const readsDotenv = envFiles.length === 0 && !isDisabled;
   const variables =
     readsDotenv && folder !== startFolder
       ? files.variables(folder, [], startVariables)
       : startVariables;
-  const isSearched = choice.files === undefined && !startVariables.has("COMPOSE_FILE");
-  if (isSearched && readsDotenv && paths[0] !== undefined)
+  const isSearched = named === undefined;
+  if (isSearched && !startVariables.has("COMPOSE_FILE") && readsDotenv && paths[0] !== undefined)
     checkFoldersAbove(startFolder, resolve(paths[0]), (above) =>
       files.variables(above, [], startVariables),
     );
-  return { paths, folder, envFiles, variables, notes };
+  return { paths, isSearched, override, folder, envFiles, variables, notes };
+}
+
+export function isOverrideFile(path: string): boolean {
+  return OVERRIDE_FILES.includes(basename(path));
 }
 
 /**
@@ -89,7 +98,7 @@ function checkFoldersAbove(
   checkFoldersAbove(above, found, variablesIn);
 }
 
-type Paths = Pick<FoundFiles, "paths" | "notes">;
+type Paths = Pick<FoundFiles, "paths" | "override" | "notes">;
 
 function namedFiles(variables: Variables, files: ProjectFiles): Paths | undefined {
   const given = variables.get("COMPOSE_FILE") ?? "";
@@ -104,10 +113,7 @@ function namedFiles(variables: Variables, files: ProjectFiles): Paths | undefine
   throw new UsageError(`COMPOSE_FILE names "${missing}", which is not a file${hint}`);
 }
 
-/**
- * Looks for a default file in `folder` and above it. Unlike Compose, Skep does not add the override
- * file, which usually has settings for development.
- */
+/** Looks for a default file in `folder` and above it. */
 function defaultFile(folder: string, files: ProjectFiles): Paths {
   const firstOf = (names: readonly string[]): string | undefined =>
     names.map((name) => relative("", join(folder, name))).find((path) => files.exists(path));
@@ -116,10 +122,6 @@ function defaultFile(folder: string, files: ProjectFiles): Paths {
     return folder === dirname(folder)
       ? { paths: [], notes: [] }
       : defaultFile(dirname(folder), files);
-  const override = firstOf(OVERRIDE_FILES);
-  const notes = [
-    ...(folder === resolve() ? [] : [`Reading ${file}`]),
-    ...(override ? [`${override} is not read: to add it, use -c ${file} -c ${override}`] : []),
-  ];
-  return { paths: [file], notes };
+  const notes = folder === resolve() ? [] : [`Reading ${file}`];
+  return { paths: [file], override: firstOf(OVERRIDE_FILES), notes };
 }

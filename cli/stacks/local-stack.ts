@@ -44,7 +44,12 @@ export async function readLocalStack(
     const read = readProject(
       silent,
       { ...files, profile: source.Profiles },
-      { stackName: name, dialect: source.Dialect, interpolation: "replace-variables" },
+      {
+        stackName: name,
+        dialect: source.Dialect,
+        interpolation: "replace-variables",
+        deployedFiles: source.Files,
+      },
     );
     if (fileNames(read.files) !== fileNames(source.Files)) return undefined;
     const { directories, project: mounted } = await withDirectories(silent, read);

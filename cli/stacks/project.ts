@@ -10,14 +10,14 @@ import { type Dialect, withAppliedKeys } from "./core/shape.js";
 import { entryOf, type MapNode, textOf } from "./core/yaml-tree.js";
 import { type FileChoice, findFiles } from "./find-files.js";
 import { FileLoader } from "./load-files.js";
+import { type OverrideChoice, withOverrideFile } from "./override-file.js";
 import { ProjectFiles, STDIN } from "./project-files.js";
 import { PROJECT_NAME, projectName, writtenName } from "./project-name.js";
 import { type ComposeFile, composeFile, withExternalNames } from "./schema/compose-file.js";
 
-export interface FileSource extends FileChoice {
+export interface FileSource extends FileChoice, OverrideChoice {
   /** If this is undefined, the stack gets the name of the project. */
   readonly stackName: string | undefined;
-  readonly dialect: Dialect;
   readonly interpolation: "replace-variables" | "keep-variables";
   /** A service whose profiles are activated in addition to the chosen profiles. */
   readonly service?: string | undefined;
@@ -74,7 +74,7 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
   const problems = new Problems();
   const files = new ProjectFiles((path) => source.readText(path), problems);
   const env = { ...source.env, ...(stackName !== undefined && { [PROJECT_NAME]: stackName }) };
-  const found = findFiles({ ...source, env }, files);
+  const found = withOverrideFile(findFiles({ ...source, env }, files), source, files);
   const { paths, folder } = found;
   if (paths.length === 0)
     throw new UsageError("this directory has no compose.yaml: specify a Compose file with -c");

@@ -2,18 +2,17 @@
 import type { CommandContext, OutputStream } from "../context.js";
 import { asStack } from "./compose/as-stack.js";
 import { chosenFiles, type FileFlags } from "./file-flags.js";
+import type { FileChoice } from "./find-files.js";
 import { type FileSource, loadProject, type Project } from "./project.js";
 
 interface ReadingContext extends Pick<CommandContext, "env" | "readText"> {
   readonly stderr: Pick<OutputStream, "write">;
 }
 
+export type Reading = Omit<FileSource, keyof FileChoice | "readText">;
+
 /** Prints the warnings. @throws UsageError without a file, ComposeFileError */
-export function readProject(
-  context: ReadingContext,
-  flags: FileFlags,
-  reading: Pick<FileSource, "stackName" | "dialect" | "interpolation" | "service">,
-): Project {
+export function readProject(context: ReadingContext, flags: FileFlags, reading: Reading): Project {
   const loaded = loadProject(
     { ...reading, ...chosenFiles(flags, context.env), readText: (path) => context.readText(path) },
     flags.profile ?? [],

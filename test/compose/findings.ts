@@ -85,8 +85,14 @@ const CHOICE_OF_FILES: readonly Finding[] = [
   [
     "an override file of another name",
     { files: { "compose.yaml": web(), "docker-compose.override.yml": web("user: a") } },
-    { ".user": undefined },
-    "docker-compose.override.yml is not read",
+    { ".user": "a" },
+    "Reading docker-compose.override.yml too",
+  ],
+  [
+    "an override file that renames the project",
+    { files: { "compose.yaml": web(), "compose.override.yaml": `name: dev\n${web("user: a")}` } },
+    { ".user": undefined, name: "myshop" },
+    "compose.override.yaml is not read, because it renames the stack",
   ],
   [
     "--profile replaces COMPOSE_PROFILES",

@@ -18,7 +18,7 @@ import { Poller } from "../../output/progress/poller.js";
 import { deployedStack } from "../deployed-services.js";
 import type { ProjectFlags } from "../file-flags.js";
 import { findLiveTasks } from "../live-tasks.js";
-import { readProject } from "../read-project.js";
+import { readForCluster } from "../read-for-cluster.js";
 import { type DeployedService, rollOut } from "../roll-out.js";
 import { type Conversion, planConversion, withConvertedMounts } from "./plan-conversion.js";
 
@@ -34,8 +34,7 @@ export async function convertDirectory(
   if (!posix.isAbsolute(given)) throw new UsageError(`${given} is not the absolute path of a host`);
   const path = posix.resolve(given);
   const { name: stack, services: all } = await deployedStack(context, flags);
-  const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
-  const project = readProject(context, flags, { ...reading, stackName: stack });
+  const project = await readForCluster(context, flags, { stackName: stack });
   const hostData = await context.client.request("GET /skep/v1/host-data");
   const volumes = await context.client.request("GET /skep/v1/volume-status");
   const cluster = { deployed: all.map(({ Spec }) => Spec), volumes };

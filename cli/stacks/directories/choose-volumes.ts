@@ -168,7 +168,7 @@ function checkSeed(source: string, { canSeed, project }: ChoiceInput): void {
 }
 
 export function sourcesRefusal(source: string): string {
-  return `${shownPath(source)} has the project's sources, and a volume would keep them as they are today: move the mount to compose.override.yaml, or add :ro`;
+  return `${shownPath(source)} has the project's sources, and a volume would keep them as they are today: keep the mount in a file that you do not deploy, or add :ro`;
 }
 
 /** `~` and `$PWD` differ from machine to machine, and the data must not. */
