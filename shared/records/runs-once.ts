@@ -11,7 +11,7 @@ export const RunsOnceFacts = Type.Object({
   program: Type.Optional(Text),
   /**
    * The service counts as a server, because these tasks have outlasted its deployment. The keys are their ids,
-   * and the values say how long each had run by then.
+   * and the values say how long each had run by then. It is empty once those tasks have been replaced.
    */
   outlastedMs: Type.Optional(Type.Record(Text, Type.Number())),
 });

@@ -102,6 +102,21 @@ test("a task that crashes every few minutes is a crash loop, until it has settle
 });
 
 test.each([
+  ["", [expect.stringContaining('If it should run only once, give it `restart: "no"`.')]],
+  ["restart: always", []],
+])(
+  "a slow program with %j that keeps ending with 0 has the remedies %j",
+  async (keys, remedies) => {
+    await project.deployed(web("import", keys));
+    for (let run = 0; run < 3; run++) {
+      expect(await after(10 * MINUTE_MS)).toEqual([]);
+      await endTask("myshop_web", 0);
+    }
+    expect((await after(2 * MINUTE_MS)).map(({ Remedy }) => Remedy)).toEqual(remedies);
+  },
+);
+
+test.each([
   ["a slow start", "--health-cmd true --health-start-period 5m warms-up-200s"],
   ["a command that has completed", "--restart-condition on-failure once"],
   ["a command that its restart delay repeats", "--restart-delay 2m once"],

@@ -153,7 +153,8 @@ describe("a server", () => {
     await shop.swarm.clock.advance(MINUTE_MS);
     await shop.swarm.hosts.end(tasksOf("web")[0]!.id, 0);
     expect(await statesLater("web")).toEqual(["complete", "running"]);
-    expect(listRecords(shop.state, "runs-once")).toHaveLength(1);
+    await shop.swarm.hosts.end(tasksOf("web")[1]!.id, 0);
+    expect(await statesLater("web")).toEqual(["complete", "complete", "running"]);
   });
 
   test("returns if a reboot ends it with 0 during its deployment", async () => {

@@ -50,6 +50,11 @@ export function mayRunOnce(view: StoreView, id: ServiceId): boolean {
   return facts !== undefined && facts.outlastedMs === undefined;
 }
 
+/** Whether the service counts as a server only because a task has outlasted its deployment. It may be a slow job. */
+export function isPresumedServer(view: StoreView, id: ServiceId): boolean {
+  return findRecord(view, KIND, id)?.facts.outlastedMs !== undefined;
+}
+
 /** Whether the task has ended with 0, and is not restarted for that reason. */
 export function hasRunOnce(view: StoreView, { id, ranAtMs, serviceId, status }: Task): boolean {
   // Many servers exit with 0 when their host shuts down.
@@ -63,7 +68,8 @@ export function hasRunOnce(view: StoreView, { id, ranAtMs, serviceId, status }: 
 
 /** Counts the slots that need no task, because they have run once. */
 export function countFinishedSlots(view: StoreView, id: ServiceId): number {
-  if (findRecord(view, KIND, id) === undefined) return 0;
+  const facts = findRecord(view, KIND, id)?.facts;
+  if (facts === undefined || isSettled(facts)) return 0;
   return groupBySlot(view.tasksOfService(id)).filter(isFinished).length;
 }
 
@@ -85,6 +91,7 @@ export function planRunsOnce(
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;
   if (!service || !template || !couldRunOnce(service.frame, template)) return FORGET;
+  if (isSettled(facts)) return NO_CHANGE;
 
   const program = programOf(template);
   const hasProgram = ({ revision }: Task): boolean =>
@@ -95,7 +102,7 @@ export function planRunsOnce(
     return facts.program === program ? NO_CHANGE : store({ program });
   const { outlastedMs } = facts;
   if (outlastedMs !== undefined)
-    return active.some((task) => task.id in outlastedMs) ? NO_CHANGE : FORGET;
+    return active.some((task) => task.id in outlastedMs) ? NO_CHANGE : store({ outlastedMs: {} });
   // A program that has run once may take longer when a restart or a rotation runs it again.
   if (facts.program === program || active.length === 0) return NO_CHANGE;
   return planVerdict(view, service, active.filter(hasProgram), atMs);
@@ -117,6 +124,11 @@ function planVerdict(
   if (!isDeploying && ages.some(([, ageMs]) => ageMs >= monitorMs))
     return store({ outlastedMs: Object.fromEntries(ages) });
   return { actions: [], wakeInMs: POLL_MS };
+}
+
+/** Whether the service is a server for good, because no late report can change the verdict. */
+function isSettled({ outlastedMs }: RunsOnceFacts): boolean {
+  return outlastedMs !== undefined && Object.keys(outlastedMs).length === 0;
 }
 
 function store(facts: RunsOnceFacts): RunsOncePlan {

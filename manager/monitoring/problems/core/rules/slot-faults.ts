@@ -8,6 +8,7 @@ import {
   decideRestart,
   restartDelayMs,
 } from "../../../../orchestration/orchestrator/core/restart.js";
+import { isPresumedServer } from "../../../../orchestration/orchestrator/core/runs-once.js";
 import {
   isRefused,
   latestTask,
@@ -69,13 +70,15 @@ export function slotFaults(input: RuleInput, service: Service): SlotFault[] {
 function suspectTasks({ nowMs, view }: RuleInput, service: Service): Task[] {
   const { all, running } = view.countTasksOfService(service.id);
   if (running === all && running >= (service.frame.Mode?.Replicated?.Replicas ?? 0)) return [];
+  const windowMs = isPresumedServer(view, service.id) ? Infinity : LOOP_WINDOW_MS;
   const failing: Task[] = [];
   const waiting: Task[] = [];
   const ended: Task[] = [];
   view.visitTasksOfService(service.id, (task) => {
     if (!shouldRun(task.desired)) {
       if (hasFailed(task)) ended.push(task);
-    } else if (task.status.error !== undefined || keepsRestarting(task, nowMs)) failing.push(task);
+    } else if (task.status.error !== undefined || keepsRestarting(task, nowMs, windowMs))
+      failing.push(task);
     else if (!isReady(task) || isOnDownNode(view, task)) waiting.push(task);
   });
   return [failing, waiting, ended].flatMap((tasks) => tasks.slice(0, EXAMINED_MAX));
@@ -105,9 +108,13 @@ function judgeSlot(
   // A missing predecessor counts as a crash, because a cluster may be set to keep no ended tasks.
   // An exit with 0 counts only while no task is ready: a queue worker may exit after each batch,
   // but then it runs most of the time.
-  const hasCrashed = ended === undefined || hasFailed(ended) || (hasCompleted && !hasReadyTask);
+  // Compose would not have restarted a service without `restart`, so each exit of it counts, however slow it is.
+  const isRepeated = hasCompleted && isPresumedServer(view, service.id);
+  const hasCrashed =
+    ended === undefined || hasFailed(ended) || isRepeated || (hasCompleted && !hasReadyTask);
+  const isLoop = keepsRestarting(task, nowMs, isRepeated ? Infinity : LOOP_WINDOW_MS);
   const endedWithHost = ended?.status.endedUnobserved === true;
-  if (hasCrashed && !endedWithHost && kind === "starting" && keepsRestarting(task, nowMs))
+  if (hasCrashed && !endedWithHost && kind === "starting" && isLoop)
     return {
       kind: "crashing",
       task: ended ?? task,
@@ -128,11 +135,11 @@ function waitingKind(view: StoreView, service: Service, task: Task): SlotFault["
 }
 
 /** The loop is over once a ready task has lasted twice as long as the task before it. */
-function keepsRestarting(task: Task, nowMs: number): boolean {
+function keepsRestarting(task: Task, nowMs: number, windowMs: number): boolean {
   const { restartsAtMs } = task;
   if (restartsAtMs === undefined || restartsAtMs.length < LOOP_RESTARTS) return false;
   const [firstMs = 0, previousMs = 0, lastMs = 0] = restartsAtMs.slice(-LOOP_RESTARTS);
   // A task that has moved to another host inherits the restarts of its slot.
-  if (lastMs !== task.createdAtMs || lastMs - firstMs > LOOP_WINDOW_MS) return false;
+  if (lastMs !== task.createdAtMs || lastMs - firstMs > windowMs) return false;
   return !isReady(task) || nowMs - lastMs < 2 * (lastMs - previousMs);
 }
