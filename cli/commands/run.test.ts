@@ -13,7 +13,7 @@ services:
     hostname: site
     ports: ["8080:80"]
     labels: { team: a, traefik.enable: "true" }
-    environment: { A: "1", B: "2" }
+    environment: { A: '{{secret "shared"}}', B: "2" }
     healthcheck: { test: "true", interval: 1s }
     volumes: ["data:/data"]
     secrets: [shared]
@@ -61,7 +61,7 @@ test("it has the deployed settings with those of the flags, and nothing that bri
   const { Spec } = await swarm.service(run.stdout.trim());
   const { ContainerSpec: container = {}, Networks } = Spec.TaskTemplate ?? {};
   expect(container).toMatchObject({
-    ...{ Command: ["sh"], User: "7", Dir: "/srv", Env: ["A=1", 'B={{"{{"}}x}}'] },
+    ...{ Command: ["sh"], User: "7", Dir: "/srv", Env: ['A={{secret "shared"}}', 'B={{"{{"}}x}}'] },
     ...{ Healthcheck: { Test: ["NONE"] }, Labels: { team: "a" } },
     Mounts: [{ Source: `data-${(await swarm.service("myshop_web")).ID}` }],
     Secrets: [{ SecretName: "myshop_shared" }],

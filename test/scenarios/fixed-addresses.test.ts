@@ -17,7 +17,7 @@ const attached = (address?: string): string =>
 /** `dns` is deployed last, when others would have taken the first addresses. */
 const file = (dns?: string, web?: string): string => `
 services:
-  web: { image: web, dns: 10.77.0.2, ${attached(web)} }
+  web: { image: web, dns: 10.77.0.2, extra_hosts: [resolver=10.77.0.2], ${attached(web)} }
   dns: { image: dns, depends_on: [web], ${attached(dns)} }
 networks:
   default: { ipam: { config: [{ subnet: 10.77.0.0/24, gateway: 10.77.0.1 }] } }`;
@@ -33,6 +33,8 @@ test("an address is reserved for its service, leads to its task, and can pass to
   const { stderr } = await shop.deployed(file("10.77.0.2"));
   expect(stderr).not.toMatch(/ignore|in use/);
   expect(published("dns")).toMatchObject({ vips: ["10.77.0.2"], backends: [expect.anything()] });
+  const { TaskTemplate } = (await shop.service("web")).Spec;
+  expect(TaskTemplate?.ContainerSpec?.Hosts).toEqual(["10.77.0.2 resolver"]);
 
   await shop.deployed(file("10.77.0.200"));
   await shop.deployed(file("10.77.0.200", "10.77.0.2"));
