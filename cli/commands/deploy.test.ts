@@ -68,7 +68,10 @@ services:
 
   test("become options", async () => {
     using folder = new ProjectFolder({ "compose.yaml": KEYS, "profile.json": "{ }" });
-    expect(await deploy(folder)).toMatchObject({ status: 0, stderr: "" });
+    expect(await deploy(folder)).toMatchObject({
+      status: 0,
+      stderr: expect.stringMatching(/^myshop_web cannot start, .*privileged-tasks: allow.*\n$/),
+    });
     const { ContainerSpec } = await templateOf();
     expect(containerOptions(ContainerSpec)).toEqual({
       ...{ privileged: "true", "shm-size": "1048576", pid: "host", ipc: "shareable" },

@@ -11,6 +11,9 @@ import { changesInFull, changesInShort } from "../../shared/plan-text/service-ch
 import { volumeMoveLines } from "../../shared/plan-text/volume-moves.js";
 import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
+import { clientAddressWarnings } from "./compose/client-addresses.js";
+import { missingLabelWarnings } from "./compose/compose-labels.js";
+import { awaitFreedSubnets } from "./compose/freed-subnets.js";
 import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
 import { disagreementWarnings } from "./core/directory-declarations.js";
 import { newVolumeLines, withSeededConversions } from "./directories/describe-volumes.js";
@@ -48,11 +51,12 @@ export async function planStack(
   ]);
   const written = await wantedRelease(context, { ...read, stack }, existing);
   const { Networks: missing = [] } = written;
+  const isCompose = read.project.readAs === "compose";
+  if (isCompose) await awaitFreedSubnets(context, missing);
   // `stack deploy` keeps Swarm's default.
-  const encryption: EncryptionPlan =
-    read.project.readAs === "compose"
-      ? await encryptionOf(client, stack.networks.created, missing)
-      : { networks: missing, warnings: [] };
+  const encryption: EncryptionPlan = isCompose
+    ? await encryptionOf(client, stack.networks.created, missing)
+    : { networks: missing, warnings: [] };
   const wanted = { ...written, Networks: [...encryption.networks] };
   const plan = await client.request("POST /skep/v1/stacks/:id/deployments/plan", {
     id: stack.name,
@@ -74,6 +78,8 @@ export async function planStack(
     ...stack.warnings,
     ...plan.Warnings,
     ...disagreementWarnings(specs),
+    ...(isCompose ? clientAddressWarnings(specs, existing) : []),
+    ...(isCompose ? missingLabelWarnings(specs, read.project) : []),
     ...encryption.warnings,
   ];
   return {

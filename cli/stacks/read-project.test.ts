@@ -108,16 +108,17 @@ test.each([
 const SOCKET = "volumes: [/var/run/docker.sock:/var/run/docker.sock]";
 
 test.each([
-  [
-    'restart: "no", depends_on: [db]',
-    /depends_on: the name db works only once that service is healthy/,
-  ],
-  ['restart: "no", depends_on: { db: { condition: service_healthy } }', /^$/],
-  ["depends_on: [db]", /^$/],
-  [`${SOCKET}, command: -f com.docker.compose.project=x`, /filter by com.docker.stack.namespace/],
+  ["depends_on: [db]", /depends_on: the name db works only after that service's first health/],
+  ["depends_on: { db: { condition: service_healthy } }", /^$/],
+  ["depends_on: [cache]", /^$/],
+  [`${SOCKET}, command: -f com.docker.compose.project=x`, /only the containers of one host/],
   [SOCKET, /^$/],
+  ["environment: [URL=redis://myshop-cache-1:1]", /myshop-cache-1 exists only .*: write cache\n$/],
+  ["environment: [URL=redis://myshop-cache-10]", /^$/],
+  ["attach: false, ports: [{ target: 80, name: web, app_protocol: http }]", /^$/],
 ])("a service with %s has the warnings %s", (keys, warning) => {
-  const db = "db: { image: db, healthcheck: { test: ready } }";
-  const files = { "compose.yaml": `services: { ${db}, web: { image: web, ${keys} } }` };
+  const db = "db: { image: db, healthcheck: { test: ready, interval: 2m } }";
+  const cache = "cache: { image: cache, healthcheck: { test: ready, interval: 30s } }";
+  const files = { "compose.yaml": `services: { ${db}, ${cache}, web: { image: web, ${keys} } }` };
   expect(warningsOf({ files, env: {} })).toMatch(warning);
 });

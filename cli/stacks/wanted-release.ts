@@ -17,6 +17,7 @@ import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
+import { withComposeLabels } from "./compose/compose-labels.js";
 import { withLiteralBraces } from "./compose/literal-braces.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import type { ProjectWithVolumes } from "./directories/with-directories.js";
@@ -51,7 +52,10 @@ export async function wantedRelease(
   const services: WantedService[] = [];
   const requests = await resolveServices(NAMES_AS_IDS, stack.services);
   for (const { dependencies, isLongRunning, name, spec: read } of requests) {
-    const escaped = project.readAs === "compose" ? withLiteralBraces(read, existing) : read;
+    const escaped =
+      project.readAs === "compose"
+        ? withComposeLabels(withLiteralBraces(read, existing), project, existing)
+        : read;
     const spec = withBuiltImage(withComposeDefaults(project, name, escaped), images);
     const auth = resolver.registryAuth(spec);
     services.push({

@@ -22,7 +22,7 @@ const WantedService = reply(
     DependsOn: Type.Array(WantedDependency),
   },
   {
-    /** The service has failed if it exits with 0 again and again. */
+    /** The service has failed if it exits with 0 again and again, and counts as started once it is reachable. */
     IsLongRunning: Flag,
     /** The file has no restart policy. If the service ends with 0 during its deployment, it has run once. */
     MayRunOnce: Flag,

@@ -1,13 +1,13 @@
 /** Names of services, by which the cluster's DNS finds their tasks. */
 
 /** One label of a DNS name (RFC 1035 §2.3.4). */
-const LENGTH_MAX = 63;
+export const SERVICE_NAME_MAX = 63;
 const NAME = /^[a-zA-Z0-9]+(?:[-_]+[a-zA-Z0-9]+)*$/;
 
 /** Why a service cannot have this name; undefined if it can. */
 export function serviceNameProblem(name: string): string | undefined {
-  if (name.length > LENGTH_MAX) {
-    return `name must be ${LENGTH_MAX} characters or fewer: this one has ${name.length}`;
+  if (name.length > SERVICE_NAME_MAX) {
+    return `name must be ${SERVICE_NAME_MAX} characters or fewer: this one has ${name.length}`;
   }
   return NAME.test(name)
     ? undefined

@@ -4,7 +4,15 @@ import { isIP } from "node:net";
 import { BadValueError } from "../../errors.js";
 import { parsePublish } from "../../flags/publish.js";
 import { distinct, listOf, struct } from "../core/collections.js";
-import { choice, ignored, port as portNumber, type Reading, refuse, text } from "../core/shape.js";
+import {
+  choice,
+  composeOnly,
+  ignored,
+  port as portNumber,
+  type Reading,
+  refuse,
+  text,
+} from "../core/shape.js";
 import {
   entryOf,
   list,
@@ -17,13 +25,13 @@ import {
 } from "../core/yaml-tree.js";
 
 const port = struct({
-  name: ignored("ports of services have no names", text),
+  name: composeOnly(text, ignored("ports of services have no names", text)),
   mode: choice("ingress", "host"),
   host_ip: text,
   target: portNumber,
   published: portNumber,
   protocol: choice("tcp", "udp", "sctp"),
-  app_protocol: ignored("it is a comment for readers", text),
+  app_protocol: composeOnly(text, ignored("it is a comment for readers", text)),
 });
 
 const portList = listOf(port, {

@@ -171,7 +171,7 @@ const baseService = withShortForm(
 
 export const serviceFields = struct({
   annotations: ignored(HOST_ONLY, anything),
-  attach: ignored(HOST_ONLY, anything),
+  attach: composeOnly(anything, ignored(HOST_ONLY, anything)),
   build,
   blkio_config: ignored(HOST_ONLY, anything),
   cap_add: texts,

@@ -13,7 +13,7 @@ import type {
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
 import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
-import { serviceNameProblem } from "../../../shared/model/service-name.js";
+import { SERVICE_NAME_MAX, serviceNameProblem } from "../../../shared/model/service-name.js";
 import { IMAGE_LABEL } from "../../../shared/model/stack.js";
 import { withStoredLabels } from "../../../shared/settings/core/find-setting.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
@@ -54,7 +54,8 @@ export function serviceSpec(
   const { deploy = {}, image = "" } = service;
   const { stack } = context;
   const problem = serviceNameProblem(scopedName(stack, name));
-  if (problem !== undefined) throw new ComposeFileError(problem);
+  if (problem !== undefined)
+    throw new ComposeFileError(`${problem}${shorterNameAdvice(stack, name)}`);
   if ("x-schedule" in service && deploy.update_config !== undefined)
     throw new ComposeFileError(
       "x-schedule makes the service a job, which cannot have update_config",
@@ -83,6 +84,15 @@ export function serviceSpec(
       Ports: service.ports && publishedPorts(service.ports),
     }),
   } satisfies EveryField<ServiceSpec, "Networks">);
+}
+
+/** A shorter name of the stack needs no edit of the file. */
+function shorterNameAdvice(stack: string, name: string): string {
+  const room = SERVICE_NAME_MAX - scopedName("", name).length;
+  if (stack.length <= room) return "";
+  const orStack =
+    room > 0 ? `, or deploy the stack under a name of at most ${room} characters` : "";
+  return `, with the stack's name. Shorten the service's name${orStack}`;
 }
 
 function taskSpec(name: string, service: ComposeService, context: ServiceContext): TaskSpec {

@@ -13,7 +13,7 @@ import {
   waitRows,
 } from "./converge.js";
 import { countTasks, type Observation } from "./count-tasks.js";
-import type { Condition } from "./dependency.js";
+import { type Condition, REACHABLE_WAIT_MS } from "./dependency.js";
 
 export type ServiceState =
   | { readonly kind: "waiting" }
@@ -25,6 +25,8 @@ export type ServiceState =
       /** The service still has this version if the deployment has left it alone. */
       readonly formerVersion: number | undefined;
       readonly met: readonly Condition[];
+      /** When all its tasks had first started, healthy or not. */
+      readonly startedMs?: number | undefined;
       /** `1 out of 2 tasks`, and why not all. */
       readonly progress: string;
       /** The highest number of running tasks so far: a task that fails repeatedly is no progress. */
@@ -150,7 +152,7 @@ export function observed(
         ...state,
         convergence: next,
         untilMs: verdict.untilMs,
-        met,
+        ...onceReachable(state, met, reduced ?? observation, nowMs),
         progress,
         runningMax,
         lastError,
@@ -158,6 +160,23 @@ export function observed(
         ...countCrashes(observation, repeated, state.earlierFailures),
       };
   }
+}
+
+/** In Compose a container's name works from its start, so the services that follow expect to reach it. */
+function onceReachable(
+  state: { readonly isLongRunning: boolean; readonly startedMs?: number | undefined },
+  met: readonly Condition[],
+  observation: Observation,
+  nowMs: number,
+): { readonly met: readonly Condition[]; readonly startedMs?: number } {
+  if (!state.isLongRunning || !met.includes("service_started")) return { met };
+  const { startedMs = nowMs } = state;
+  const isOver =
+    met.includes("service_healthy") ||
+    haveReached(observation, ["running", "complete"]) ||
+    observation.tasks.some(hasFailed) ||
+    nowMs - startedMs >= REACHABLE_WAIT_MS;
+  return { met: isOver ? met : [], startedMs };
 }
 
 /** The time in which no task has changed. It counts as monitored, so a task that keeps crashing is still noticed. */

@@ -323,6 +323,6 @@ function checkHostsStayReachable({ cidr }: NetworkSubnet, hosts: readonly HostRa
     throw new FailedPreconditionError(
       "address" in conflict
         ? `invalid subnet ${cidr}: it contains the address ${conflict.address} of node ${conflict.hostname}, which would become unreachable; choose a subnet that no host uses`
-        : `invalid subnet ${cidr}: it overlaps the route of node ${conflict.hostname} to ${conflict.route}, which would become unreachable; choose a subnet that no host uses`,
+        : `invalid subnet ${cidr}: it overlaps the route of node ${conflict.hostname} to ${conflict.route}, which would become unreachable; choose a subnet that no host uses, or first remove the Docker network that has it there`,
     );
 }

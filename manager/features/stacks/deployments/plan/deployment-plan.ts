@@ -31,6 +31,7 @@ import { stackContent } from "../../releases/core/stack-content.js";
 import { checkRecipes } from "./core/check-recipes.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
+import { consentWarnings } from "./core/consent-warnings.js";
 import { becomesServer } from "./core/runs-once.js";
 import { pooledVolumes } from "./core/snapshots.js";
 import { completeWantedSpec, createsTasks, serviceToReplace } from "./core/wanted-spec.js";
@@ -94,6 +95,7 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
         change.after.flatMap((spec) => feature.stackFileWarnings?.(spec) ?? []),
       ),
       ...recipeWarnings,
+      ...consentWarnings(view, change.after),
       ...handOverWarnings(change, removed),
       ...removed.flatMap((name) => prunedVolumeWarnings(view, name)),
     ],
