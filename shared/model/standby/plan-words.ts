@@ -8,7 +8,7 @@ export function standbyLines({ ByGroup, Converted, Stopped, Volumes }: PlannedSt
     lines.push(`that includes ${ByGroup.join(", ")}, because a service needs all of its volumes`);
   if (Converted.length > 0)
     lines.push(`converting ${Converted.join(", ")} stops ${Stopped.join(", ")} once, briefly`);
-  lines.push("a lost host then costs about 15 s of downtime, and the last seconds of writes");
+  lines.push("a lost host then costs a restart on the standby, and the last seconds of writes");
   return lines;
 }
 
