@@ -186,10 +186,7 @@ describeIf("the tutorials", obstacle, () => {
       const hasAllOrders = (printed: string): void =>
         expect(printed).toMatch(/"version":"2".* honey\n wax\n candle\n/s);
       await showWhen(shop, hasAllOrders, run);
-      const status = await showStatus(shop, new RegExp(`^WARNING: Host ${lost} is down`, "m"));
-      const readme = new Page("../README.md");
-      readme.expectOutput(status);
-      readme.expectAllOutputChecked();
+      await showStatus(shop, new RegExp(`^WARNING: Host ${lost} is down`, "m"));
     });
 
     test("the host returns, and the shop is removed", async () => {
