@@ -80,7 +80,9 @@ test("Ctrl-C frees the stack at once, and says how to undo the deployment", asyn
   await shop.deployed(web("web:1"));
   const run = await shop.deployInterrupted(web("web"));
   expect([run.status, (await shop.history()).at(-1)]).toEqual([130, "2 interrupted web"]);
-  expect(run.stderr).toMatch(/was interrupted.*\nTo undo it, run: skep rollback -p myshop 1\n/);
+  expect(run.stderr).toMatch(
+    /was interrupted.*\nTo finish it, run the same command again.\nTo undo it, run: skep rollback -p myshop 1\n/,
+  );
   await runAdvice(run.stderr, "rollback", (line) => shop.swarm.skep(line));
   expect(await shop.image()).toBe("web:1");
 });

@@ -69,7 +69,7 @@ function reportCancellation(
   if (result?.IsStored !== false)
     printLine(
       stderr,
-      "The deployment was interrupted, and is not rolled back. Updates that have begun continue.",
+      "The deployment was interrupted, and is not rolled back. Updates that have begun continue.\nTo finish it, run the same command again.",
     );
   if (result?.RollbackTo !== undefined)
     printLine(
