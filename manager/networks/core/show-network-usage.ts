@@ -9,7 +9,7 @@ import { primaryAlias } from "../../../shared/model/primary-alias.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { isOnDownNode } from "../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../orchestration/orchestrator/core/node-eligibility.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { aliasesOn, hostnameOf } from "../state/core/service-endpoints.js";
@@ -89,7 +89,7 @@ function shownTask(
     ...(addresses.length > 1 && { EndpointIPs: [...addresses] }),
     Info: {
       Host: node?.description?.Hostname ?? "",
-      State: isOnDownNode(view, task) ? "lost" : task.status.state,
+      State: isLostWithNode(view, task) ? "lost" : task.status.state,
       ...(hostname !== undefined && { Hostname: hostname }),
       ...(Role && { Role }),
     },

@@ -11,7 +11,7 @@ import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
-import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** A node's report, or why it has none. */
@@ -57,7 +57,7 @@ function showTask(
     Service: service === undefined ? task.serviceId : serviceName(service.frame),
     ...(nodeId !== undefined && { NodeID: nodeId }),
     ...(node !== undefined && { Node: nodeHostname(node) }),
-    State: isOnDownNode(view, task) ? "lost" : status.state,
+    State: isLostWithNode(view, task) ? "lost" : status.state,
     ...(status.error !== undefined && status.error !== "" && { Error: status.error }),
     Restarts: task.restartsAtMs?.length ?? 0,
     ...(usage !== undefined && { Usage: usage }),

@@ -25,7 +25,7 @@ import { showWaiting } from "../../../orchestration/explain/core/show-steps.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
-import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
@@ -209,7 +209,7 @@ function predictTask(after: StoreView, task: Task, volumes: readonly LostVolume[
   const active = tasksOfSlot(after, task.serviceId, slotKey(task)).filter(({ desired }) =>
     shouldRun(desired),
   );
-  const next = active.find((successor) => !isOnDownNode(after, successor));
+  const next = active.find((successor) => !isLostWithNode(after, successor));
   if (next !== undefined) {
     if (isPlaced(next)) return { ...shown, Outcome: "moves", To: hostname(next.nodeId) };
     return { ...shown, Outcome: "waits", Reason: next.status.error ?? next.status.message };
@@ -259,7 +259,7 @@ function lostRoutes(
 function intactTasks(view: StoreView, serviceId: ServiceId): readonly Task[] {
   return view
     .tasksOfService(serviceId)
-    .filter((task) => isActive(task) && !isOnDownNode(view, task));
+    .filter((task) => isActive(task) && !isLostWithNode(view, task));
 }
 
 function isActive(task: Task): boolean {

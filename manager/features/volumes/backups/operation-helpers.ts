@@ -9,7 +9,7 @@ import { BACKUP_HELPER_LABEL, HELPER_OPERATION_LABEL } from "../../../../shared/
 import { newId, type ServiceId } from "../../../../shared/model/ids.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { VOLUMES_STAY_LABEL } from "../../../../shared/model/volumes/local-volumes.js";
-import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { hasStopped } from "../../../orchestration/orchestrator/core/slot.js";
 import {
   helperState,
@@ -127,7 +127,7 @@ export async function removeHelpers(
   const haveStopped = (): boolean =>
     ids
       .flatMap((id) => store.committed.tasksOfService(id))
-      .every((task) => hasStopped(task) || isOnDownNode(store.committed, task));
+      .every((task) => hasStopped(task) || isLostWithNode(store.committed, task));
   await until(
     context,
     haveStopped,

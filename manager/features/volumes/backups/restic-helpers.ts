@@ -9,7 +9,7 @@ import { ClusterError, FailedPreconditionError } from "../../../../shared/errors
 import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../../shared/model/backup.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { helperState } from "../../../orchestration/own-services/core/helper-state.js";
 import { allOperations } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
@@ -131,7 +131,7 @@ export class ResticHelpers {
     const repository = readRepository(store.committed, "repository");
     const [task] = store.committed.tasksOfService(id);
     // On a node that is only cut off, restic still needs its lock.
-    if (!repository || task?.nodeId === undefined || isOnDownNode(store.committed, task)) return;
+    if (!repository || task?.nodeId === undefined || isLostWithNode(store.committed, task)) return;
     const { nodeId } = task;
     const context = { ...this.#options, operationId, nodeId, signal, onStep: () => undefined };
     // The disk may be the reason why restic was killed.

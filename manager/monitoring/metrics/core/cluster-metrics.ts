@@ -13,7 +13,7 @@ import { isJob, type Service, serviceName } from "../../../../shared/model/servi
 import { OBSERVED_STATES } from "../../../../shared/model/task-state.js";
 import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
-import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { WaitingReason } from "../../../scheduling/core/count-waiting.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -85,7 +85,7 @@ function taskSamples(view: StoreView): readonly Sample[] {
     .nodes()
     .filter(({ status }) => status.state === "down")
     .flatMap(({ id }) => view.tasksOfNode(id))
-    .filter((task) => isOnDownNode(view, task));
+    .filter((task) => isLostWithNode(view, task));
   const samples = OBSERVED_STATES.map((state) => ({
     value:
       view.countTasksInState(state) - lost.filter(({ status }) => status.state === state).length,
@@ -99,7 +99,7 @@ function notReadySamples(view: StoreView, service: Service): readonly Sample[] {
   const counts = new Map<string, number>();
   for (const task of view.tasksOfService(service.id)) {
     const reason = task.status.notReady?.reason;
-    if (reason !== undefined && !isOnDownNode(view, task))
+    if (reason !== undefined && !isLostWithNode(view, task))
       counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
   return [...counts].map(([reason, count]) => serviceSample(service, count, { reason }));

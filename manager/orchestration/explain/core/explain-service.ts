@@ -9,7 +9,7 @@ import { isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { State } from "../../../store/core/state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
-import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../orchestrator/core/node-eligibility.js";
 import type { OrchestrationFeature } from "../../orchestrator/core/orchestration-feature.js";
 import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot } from "../../orchestrator/core/slot.js";
@@ -51,7 +51,7 @@ export function explainService(
   const simulation = new SimulatedState(explainContext.copyState(), time, features);
   const context = contextFor(simulation, service, observations);
   const tasks = simulation.view.tasksOfService(service.id);
-  const running = tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task));
+  const running = tasks.filter((task) => isRunning(task) && !isLostWithNode(simulation.view, task));
   return {
     service,
     modeDescription: describeMode(service),

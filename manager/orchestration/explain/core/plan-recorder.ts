@@ -7,7 +7,7 @@ import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "../../orchestrator/core/action.js";
-import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../orchestrator/core/node-eligibility.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { slotKey } from "../../orchestrator/core/slot.js";
 import { actionReason } from "./action-reason.js";
@@ -99,7 +99,7 @@ export class PlanRecorder {
       case "start-task": {
         const task = context.view.task(action.taskId);
         // Only its desired state changes, until the node returns.
-        if (task !== undefined && isOnDownNode(context.view, task)) return;
+        if (task !== undefined && isLostWithNode(context.view, task)) return;
         if (this.#createdAtMs.get(action.taskId) === this.#current.afterMs) return;
         this.#recordTaskChange(task, "start", reason);
         return;

@@ -58,7 +58,7 @@ export function waitsForNetwork({ addresses, status }: Task, node: Node | undefi
  * A task on a down node does not count as running: its state is only the last one that was
  * reported.
  */
-export function isOnDownNode(view: StoreView, task: Task): boolean {
+export function isLostWithNode(view: StoreView, task: Task): boolean {
   if (task.nodeId === undefined || !isPlaced(task) || isTerminal(task.status.state)) return false;
   return view.node(task.nodeId)?.status.state === "down";
 }

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isReady } from "../../../../shared/model/task.js";
-import { isOnDownNode } from "./node-eligibility.js";
+import { isLostWithNode } from "./node-eligibility.js";
 import type { ServiceContext } from "./service-context.js";
 import { compareSlots, isOccupied, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
@@ -111,7 +111,7 @@ function revisionRestoredByAbort({ service, view }: ServiceContext): number {
  * were kept, the removal of a ready slot would have to wait for the minimum.
  */
 function isLostMember({ active }: Slot, { availability, view }: ServiceContext): boolean {
-  return availability !== undefined && active.every((task) => isOnDownNode(view, task));
+  return availability !== undefined && active.every((task) => isLostWithNode(view, task));
 }
 
 function isRunning(slot: Slot): boolean {

@@ -3,7 +3,7 @@ import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Task, TaskStatus } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../orchestrator/core/node-eligibility.js";
 
 export interface TaskContainer {
   readonly nodeId: NodeId;
@@ -22,7 +22,7 @@ export function helperState(view: StoreView, id: ServiceId): HelperState {
   if (task === undefined) return { kind: "starting", status: undefined };
   const { status } = task;
   if (isTerminal(status.state)) return { kind: "ended", status };
-  if (isOnDownNode(view, task)) return { kind: "node-down", status };
+  if (isLostWithNode(view, task)) return { kind: "node-down", status };
   const container = runningContainer(task);
   if (container === undefined) return { kind: "starting", status };
   return { kind: "running", status, container };

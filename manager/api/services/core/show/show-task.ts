@@ -11,7 +11,7 @@ import type { HostPortConfig } from "../../../../../shared/model/revision.js";
 import { isJob } from "../../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../../shared/model/task.js";
 import { showAttachment } from "../../../../networks/core/show-network.js";
-import { isOnDownNode } from "../../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../../orchestration/orchestrator/core/node-eligibility.js";
 import { backOffSettings } from "../../../../orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../../../orchestration/orchestrator/core/restart.js";
 import { describeStop } from "../../../../orchestration/orchestrator/core/stop-slot.js";
@@ -45,7 +45,7 @@ export function showTask(view: StoreView, task: Task): ShownTask {
     Status: {
       ...showStatus(withWait(view, task, revision?.template)),
       PortStatus: portsOf(task.status, revision?.hostPorts),
-      ...(isOnDownNode(view, task) && { NodeDown: true }),
+      ...(isLostWithNode(view, task) && { NodeDown: true }),
       ...(role && { Role: role, ...(detail && { RoleDetail: detail }) }),
     },
     DesiredState: task.desired,
@@ -74,7 +74,7 @@ function withWait(view: StoreView, task: Task, template: TaskSpec = {}): TaskSta
     whyTaskStaysOnDownNode(view, task) ??
     describeStop(view, task) ??
     status.error ??
-    (isOnDownNode(view, task) ? "its node is down" : undefined);
+    (isLostWithNode(view, task) ? "its node is down" : undefined);
   return error === undefined ? status : { ...status, error };
 }
 

@@ -10,7 +10,7 @@ import {
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
-import { isOnDownNode } from "../../../../orchestration/orchestrator/core/node-eligibility.js";
+import { isLostWithNode } from "../../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { Change } from "../../../../store/core/change.js";
 import { serviceSubset } from "../../../../store/core/service-subset.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -39,7 +39,7 @@ export function findRestoredCopy(view: StoreView, key: string): RestoredCopy | u
   const task = view
     .tasksOfService(service.id)
     .filter(({ createdAtMs }) => createdAtMs <= service.updatedAtMs)
-    .find((task) => task.status.state === "running" && !isOnDownNode(view, task));
+    .find((task) => task.status.state === "running" && !isLostWithNode(view, task));
   return { service, source, ...(task && { task }) };
 }
 

@@ -8,7 +8,7 @@ import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
 import type { Action } from "../action.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "../job.js";
-import { isOnDownNode } from "../node-eligibility.js";
+import { isLostWithNode } from "../node-eligibility.js";
 import { fillSlots, type Repair, repairSlot } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import { groupBySlot, hasStopped, latestTask, slotKey } from "../slot.js";
@@ -94,11 +94,11 @@ function isUnfinished(latest: readonly Task[], context: ServiceContext): boolean
   const { service, view } = context;
   const open = latest.filter(({ status }) => !isTerminal(status.state));
   if (!isGlobal(service))
-    return open.some((task) => task.desired !== "shutdown" || !isOnDownNode(view, task));
+    return open.some((task) => task.desired !== "shutdown" || !isLostWithNode(view, task));
   const used = new Set(latest.map(({ nodeId }) => nodeId));
   const undecided = view.nodes().filter(({ status }) => !["ready", "down"].includes(status.state));
   return (
-    open.some((task) => !isOnDownNode(view, task)) ||
+    open.some((task) => !isLostWithNode(view, task)) ||
     undecided.some((node) => !used.has(node.id) && context.acceptsNode(node))
   );
 }

@@ -5,7 +5,7 @@
 import { canaryRevision } from "../../../../../shared/model/canary.js";
 import { isPlaced, isReady } from "../../../../../shared/model/task.js";
 import type { Availability } from "../availability.js";
-import { isOnDownNode } from "../node-eligibility.js";
+import { isLostWithNode } from "../node-eligibility.js";
 import type { ServiceContext } from "../service-context.js";
 import { compareSlots, type Slot } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
@@ -105,7 +105,7 @@ function serves({ active }: Slot, availability: Availability): boolean {
  * hold up a member that the update can repair.
  */
 function lacksNode({ active }: Slot, { view }: ServiceContext): boolean {
-  return active.some((task) => !isPlaced(task) || isOnDownNode(view, task));
+  return active.some((task) => !isPlaced(task) || isLostWithNode(view, task));
 }
 
 /** Slots that are not ready come first: replacing them costs no availability. */
