@@ -4,6 +4,7 @@
 # The file .skep-settings in the volume lists each setting as it was last shipped. So it follows the volume through
 # moves, backups and takeovers. A file with another digest was changed by a task, and stays.
 # A line is "DIGEST PATH". With "keep:DIGEST", the file also stays when it is no longer shipped.
+# So it does with "found:DIGEST", for good: the volume had that file before the project did, so it may be a task's work.
 #
 # Arguments: the volume, the directory of the shipped files, "directory" or "file", the wanted list or "-" to change no
 # setting, and for each line of that list the name of its shipped file.
@@ -19,7 +20,7 @@ newline='
 
 is_file() { [ -f "./$1" ] && [ ! -L "./$1" ]; }
 is_absent() { [ ! -e "./$1" ] && [ ! -L "./$1" ]; }
-has_digest() { is_file "$1" && [ "$(sha256sum <"./$1")" = "${2#keep:}  -" ]; }
+has_digest() { is_file "$1" && [ "$(sha256sum <"./$1")" = "${2#*:}  -" ]; }
 
 # Prints the first word of a path's line in a list.
 version_in() {
@@ -65,9 +66,11 @@ remove_former() {
   while IFS= read -r entry && [ -n "$entry" ]; do
     version=${entry%% *} path=${entry#* }
     [ -z "$(version_in "$wanted" "$path")" ] || continue
+    if [ "$version" != "${version#*:}" ]; then
+      result="$result$entry$newline"
     # A project without any setting has lost its directory, and not each file.
-    if [ -z "$wanted" ] || [ "$version" != "${version#keep:}" ]; then
-      result="${result}keep:${version#keep:} $path$newline"
+    elif [ -z "$wanted" ]; then
+      result="${result}keep:$entry$newline"
     elif has_digest "$path" "$version"; then
       rm "./$path"
     fi
@@ -82,8 +85,11 @@ install_wanted() {
     shift
     target=./$path
     before=$(version_in "$former" "$path")
-    if [ "${before#keep:}" = "${version#keep:}" ] || has_digest "$path" "$version"; then
+    case $before in found:*) version=found:${version#*:} ;; esac
+    if [ "${before#*:}" = "${version#*:}" ]; then
       :
+    elif has_digest "$path" "$version"; then
+      version=found:${version#*:}
     elif { is_absent "$path" || has_digest "$path" "$before"; } && make_directory "${target%/*}"; then
       install_file "$source" "$target"
     else

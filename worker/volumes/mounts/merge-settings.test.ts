@@ -6,11 +6,16 @@ import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { settingLines, SETTINGS_LIST } from "../../../shared/model/volumes/directory-volumes.js";
 import { ProjectFolder } from "../../../test/project-folder.js";
 import { describeIf } from "../../../test/setup/requirements.js";
 import { mergeArguments, type VolumeShape } from "./core/merge-arguments.js";
 
 const SCRIPT = join(import.meta.dirname, "merge-settings.sh");
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
 
 function volumeWith(files: Record<string, string>, shape: VolumeShape = "directory") {
   const volume = new ProjectFolder({ other: "of a task", ...files });
@@ -27,7 +32,7 @@ function volumeWith(files: Record<string, string>, shape: VolumeShape = "directo
       const listed = Object.entries(settings).map(([path, text], index) => {
         rmSync(join(shipped.path, String(index)), { force: true });
         shipped.write(String(index), text, mode);
-        const sha256 = createHash("sha256").update(text).digest("hex");
+        const sha256 = digestOf(text);
         return { path, source: String(index), sha256, isKept: path.startsWith("untracked") };
       });
       const paths = { volume: volume.path, shipped: shipped.path };
@@ -92,6 +97,28 @@ describeIf(
       expect(volume.read("untracked")).toBe("1");
       expect(volume.ship({ a: "1", untracked: "2" })).toBe("");
       expect(volume.read("untracked")).toBe("2");
+    });
+
+    test.each([{}, { a: "1" }])(
+      "that the volume had before a release adopted them outlast its rollback (after %o)",
+      (first) => {
+        const volume = volumeWith({});
+        volume.ship(first);
+        volume.write("flows", "of a task");
+        volume.ship({ a: "1", flows: "of a task" });
+        volume.ship({ a: "1" });
+        expect(volume.read("flows")).toBe("of a task");
+        volume.ship({ a: "1", flows: "edited" });
+        volume.ship({ a: "1" });
+        expect(volume.read("flows")).toBe("edited");
+      },
+    );
+
+    test("that a volume was seeded with get their edits, and go", () => {
+      const listed = ["a", "b"].map((path) => ({ path, sha256: digestOf("1"), isKept: false }));
+      const volume = volumeWith({ a: "1", b: "1", [SETTINGS_LIST]: `${settingLines(listed)}\n` });
+      expect(volume.ship({ a: "2" })).toBe("");
+      expect(["a", "b"].map(volume.read)).toEqual(["2", undefined]);
     });
 
     test("can become a directory, and do not fail on a task's file in that place", () => {
