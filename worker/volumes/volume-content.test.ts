@@ -13,8 +13,10 @@ import { FakeDisk } from "../../test/fake-disk.js";
 import { poolOn } from "../../test/pool-on.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { VolumeList } from "../engine/docker/volume-list.js";
+import { checkUnwritten } from "./host-paths.js";
 import { hostVolumes } from "./host-volumes.js";
 import type { VolumeContent } from "./volume-content.js";
+import { VolumeEngine } from "./volume-engine.js";
 import { VolumeHolds } from "./volume-holds.js";
 
 const NEVER = new AbortController().signal;
@@ -140,4 +142,19 @@ test("a volume is not written beyond the reserve of its disk, and is removed", a
     "the restore was stopped for lack of room",
   );
   expect(removals()).toContain("DELETE /volumes/missing");
+});
+
+test("a directory counts as written to if a container has started and ended since the first look", async () => {
+  const volumes = new VolumeEngine(
+    new EngineClient(() => engine.socketPath, systemClock),
+    "n1" as NodeId,
+  );
+  const Mounts = [{ Type: "bind", Source: "/srv/app/queue", RW: true }];
+  containers = [{ Id: "earlier", Names: ["/earlier"], State: "exited", Mounts }];
+  const before = await checkUnwritten(volumes, "/srv/app", undefined, NEVER);
+  await checkUnwritten(volumes, "/srv/app", before, NEVER);
+  containers.push({ Id: "job", Names: ["/job"], State: "exited", Mounts });
+  await expect(checkUnwritten(volumes, "/srv/app", before, NEVER)).rejects.toThrow(
+    "container job writes to /srv/app",
+  );
 });

@@ -37,6 +37,7 @@ test("the copy of a service has the restored volumes, and reaches nothing that t
       { ...volumeMount("data-{{.Task.Slot}}"), Target: "/data", ReadOnly: true },
       { ...volumeMount("files"), ReadOnly: true },
       volumeMount("logs"),
+      { ...volumeMount("app.db.skep-file"), VolumeOptions: { Subpath: "file" } },
       { Type: "bind", Source: "/srv", Target: "/srv" },
       { Type: "bind", Source: "/run/docker.sock", Target: "/run/docker.sock" },
     ],
