@@ -1,6 +1,6 @@
 // What `skep deploy` makes of the directories and files that tasks write to.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, utimesSync } from "node:fs";
+import { chmodSync, mkdirSync, rmSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -72,14 +72,6 @@ async function hostOf(name = "web"): Promise<string> {
   return nodeHostname(project.state.nodes().find(({ id }) => id === task!.NodeID)!);
 }
 
-function convert(path: string) {
-  const { composeFile, files } = project.folder;
-  return project.swarm.skep(`volume convert ${path}`, {
-    files,
-    env: { COMPOSE_FILE: composeFile },
-  });
-}
-
 describe("a directory of the project", () => {
   test("that is missing becomes a volume, whose key takes a standby and can be written instead", async () => {
     const both = (source: string, top = "") =>
@@ -130,12 +122,40 @@ describe("a directory of the project", () => {
     expect(disks.filled.has("myshop_alone")).toBe(true);
   });
 
+  test("is seeded by `skep run` on a node that suits all of its services", async () => {
+    project.folder.write("data/a", BINARY);
+    const db =
+      "  db: { image: db, volumes: [./data:/d], deploy: { placement: { constraints: [node.hostname==n2] } } }";
+    project.folder.write(
+      "compose.yaml",
+      file({ web: ["./data:/data"] }, db).replace("image: web", "image: web, pull_policy: missing"),
+    );
+    const { composeFile, files } = project.folder;
+    const run = await project.swarm.skep("run -d web true", {
+      files,
+      env: { COMPOSE_FILE: composeFile },
+    });
+    expect(disks.filled.get("myshop_data")?.host, run.stderr).toBe("n2");
+  });
+
+  test.each(["conf", "conf/app.yml"])(
+    "that gets :ro at %s says what becomes of the writes",
+    async (path) => {
+      project.folder.write("conf/app.yml", "1");
+      await deploy(file({ web: [`./${path}:/${path}`] }));
+      const output = await deploy(file({ web: [`./${path}:/${path}:ro`] }));
+      expect(output).not.toContain("may start without its data");
+      expect(output).toMatch(/files of the project at \/conf.*stays in volume "myshop_conf/);
+    },
+  );
+
   test("with settings brings their edits, and not what a local run adds later", async () => {
     project.folder.write("conf/app.yml", "1");
     const compose = file({ web: ["./conf:/etc/app"] });
     expect(await deploy(compose)).toContain("it has settings: your edits arrive");
     expect(await settings()).toEqual(["/etc/app", "/etc/app/app.yml"]);
     expect(await project.output("config ls --quiet")).toBe("");
+    expect(disks.filled.get("myshop_conf")?.content).toContain("volume/.skep-settings 644");
     project.folder.write("conf/app.yml", "2");
     project.folder.write("conf/cache", BINARY);
     project.folder.write("conf/state.json", "{}");
@@ -203,6 +223,12 @@ describe("a directory of the project", () => {
     expect(await mounts("other")).toEqual(["data/logs:/logs"]);
   });
 
+  test("inside a seeded one gets its volume first, also if this machine lacks it", async () => {
+    project.folder.write("data/a", BINARY);
+    await deploy(file({ web: ["./data:/data"], proxy: ["./data/up:/www"] }));
+    expect([...disks.filled.keys()]).toEqual(["myshop_data-up", "myshop_data"]);
+  });
+
   test("never shares a volume by the accident of its name", async () => {
     await deploy(file({ web: ["./data:/a", "./a/b:/b", "./a-b:/c"] }));
     expect(new Set((await mounts()).map((mount) => mount.split(":")[0])).size).toBe(3);
@@ -223,7 +249,9 @@ describe("a single file", () => {
     const compose = file({ web: [`./${name}:${target}`] });
     await deploy(compose);
     expect([await mounts(), await settings()]).toEqual([[mount], listed]);
-    expect([...disks.filled.values()][0]?.content).toEqual(["volume/ 755", "volume/file 640"]);
+    const list = listed === undefined ? [] : ["volume/.skep-settings 644"];
+    const { content } = [...disks.filled.values()][0]!;
+    expect(content).toEqual([...list, "volume/ 755", "volume/file 640"]);
     expect(await deploy(compose)).toContain(UNCHANGED);
   });
 
@@ -236,6 +264,27 @@ describe("a single file", () => {
     );
     await deploy(file(services, "volumes: { app.yml: }"));
     expect(await mounts()).toEqual(["app.yml.skep-file/file:/app.yml"]);
+  });
+
+  test("under /etc is read-only, and the key that its warning names makes it writable", async () => {
+    project.folder.write("app/a.conf", "a");
+    const services = { web: ["./app/a.conf:/etc/a.conf", "./app-a.conf/:/other:rw"] };
+    project.folder.write("app-a.conf/row", BINARY);
+    const output = await deploy(file(services));
+    expect(output).toContain("so a write to /etc/a.conf fails");
+    const [, key = ""] = /add (\S+) to the top-level/.exec(output) ?? [];
+    await deploy(file(services, `volumes: { ${key}: }`));
+    expect(await mounts()).toContain(`${key}.skep-file/file:/etc/a.conf`);
+  });
+
+  test("that was shipped as a secret stays one in a clone, which lacks its mode", async () => {
+    const compose = file({ web: ["./app.ini:/app.ini:ro"] });
+    project.folder.write("app.ini", "a", 0o600);
+    await deploy(compose);
+    chmodSync(join(project.folder.path, "app.ini"), 0o644);
+    await deploy(compose);
+    expect(await project.output("config ls --quiet")).toBe("");
+    expect((await containerOf("web")).Secrets).toMatchObject([{ File: { Mode: 0o444 } }]);
   });
 
   test("is all that an operator's task gets of its volume", async () => {
@@ -287,44 +336,14 @@ describe("an absolute path", () => {
     );
   });
 
-  test.each(["n1", "n2"])(
-    "that %s has stays its directory, until one command converts it",
-    async (host) => {
-      disks.paths.add(`${host}:/srv/app`).add(`${host}:/srv/app/queue`);
-      await deploy(APP);
-      expect([await mounts(), await hostOf(), await hostOf("worker")]).toEqual([
-        ["/srv/app:/data"],
-        host,
-        host,
-      ]);
-      expect(await deploy(APP)).toContain(UNCHANGED);
-      expect((await convert("/srv/app/queue")).stderr).toContain("is a part of /srv/app");
-
-      const { status, stderr } = await convert("/srv/app/");
-      expect(status, stderr).toBe(0);
-      expect(disks.filled.get("myshop_srv-app")).toEqual({ host, content: ["/srv/app"] });
-      const tasks = [await project.taskIds("web"), await project.taskIds("worker")];
-      await deploy(APP);
-      expect([await project.taskIds("web"), await project.taskIds("worker")]).toEqual(tasks);
-      expect([await mounts("worker"), await hostOf("worker")]).toEqual([
-        ["srv-app-queue:/queue"],
-        host,
-      ]);
-      expect((await project.swarm.skep("rollback -p myshop 1")).stderr).toContain(
-        "would return to /srv/app",
-      );
-    },
-  );
-
-  test("runs on with its directory if the conversion fails", async () => {
-    disks.paths.add("n1:/srv/app");
-    disks.failingPath = "/srv/app";
-    await deploy(file({ web: ["/srv/app:/data"] }));
-    expect(await convert("/srv/app")).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining("disk is full"),
-    });
-    await project.swarm.clock.advance(20_000);
-    expect([await mounts(), await hostOf()]).toEqual([["/srv/app:/data"], "n1"]);
+  test.each(["n1", "n2"])("that %s has stays its directory", async (host) => {
+    disks.paths.add(`${host}:/srv/app`).add(`${host}:/srv/app/queue`);
+    await deploy(APP);
+    expect([await mounts(), await hostOf(), await hostOf("worker")]).toEqual([
+      ["/srv/app:/data"],
+      host,
+      host,
+    ]);
+    expect(await deploy(APP)).toContain(UNCHANGED);
   });
 });

@@ -175,7 +175,7 @@ describe("files beside the Compose file", () => {
     mkdirSync(join(folder.path, "conf/none"));
     const { stderr } = await deploy(folder);
     expect(stderr).toBe(
-      "compose.yaml:2: services.web.volumes: own.conf is shipped read-only; add :ro to confirm that, or add own.conf to the top-level volumes if a task writes to it\n",
+      "compose.yaml:2: services.web.volumes: own.conf is shipped read-only, so a write to /conf/covered.conf fails. Add :ro to confirm that. If a task writes to it, add own.conf to the top-level volumes, which keeps the writes and ties the service to a host.\n",
     );
     const { Configs = [], Secrets = [], Mounts } = (await templateOf()).ContainerSpec ?? {};
     const modes = (files: typeof Secrets) =>

@@ -71,7 +71,7 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   "volume backup":
     "It does not stop the volume's tasks, so the file of a running database can be inconsistent.",
   "volume convert":
-    "It does not remove the directory, and the services stay stopped for as long as the copy takes.",
+    "It does not remove the directory, and the services stay stopped for as long as the copy takes. It builds no image, and deploys no new version.",
   "volume restore":
     "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository.",
   "volume rm":

@@ -61,7 +61,8 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   const [resolved = service] = await resolveServices(idsIn(context.client), [service]);
   const spec = withLiteralBraces(resolved.spec, existing);
   // The task would otherwise create empty volumes, which no later deployment seeds.
-  await seedVolumes({ ...context, stdout: context.stderr }, mounted, [{ spec }]);
+  const others = whole.services.filter((other) => other !== service);
+  await seedVolumes({ ...context, stdout: context.stderr }, mounted, [{ spec }], others);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
   const containerSpec = { ...container, Image: images?.get(Image) ?? Image };
   return await resolver.withDigest({

@@ -1,5 +1,6 @@
 /** Reads the stack of a project, builds its images, posts the wanted release, and follows its deployment. */
 import { changedFiles, type UndoPolicy } from "../../shared/docker-api/deployment.js";
+import { STORE_HOST } from "../../shared/model/stored-image.js";
 import { moveWarnings } from "../../shared/plan-text/route-moves.js";
 import { type CommandContext, printLine } from "../context.js";
 import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
@@ -21,6 +22,7 @@ import { followDeployment } from "./releases/follow-deployment.js";
 import { Lease } from "./releases/lease.js";
 import type { DeployReport } from "./releases/reports.js";
 import { stackSpec } from "./specs/stack-spec.js";
+import { ofStack } from "./stack-objects.js";
 import { type ReadStack, releaseSource } from "./wanted-release.js";
 
 type BuildFlags = DeployFlags & {
@@ -33,18 +35,22 @@ export interface BuiltStack extends ReadStack {
   readonly clusterId: string | undefined;
 }
 
-/** Checks the project, and builds and pushes its images. The deployed stack stays as it is. */
+/**
+ * Checks the project, and builds and pushes its images. The deployed stack stays as it is.
+ * @param converted a directory of a host that becomes a volume. Such a deployment builds nothing.
+ */
 export async function buildStack(
   context: CommandContext,
   loaded: Project,
   flags: BuildFlags,
+  converted?: string,
 ): Promise<BuiltStack> {
   for (const flag of ["rollback", "watch"] as const)
     if (flags[flag] === true && flags.detach === true)
       throw new UsageError(
         `--${flag} must wait for the outcome, so it cannot be used with --detach`,
       );
-  const { directories, project: mounted } = await withDirectories(context, loaded);
+  const { directories, project: mounted } = await withDirectories(context, loaded, converted);
   const { builds, project } = planBuilds(mounted);
   const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
@@ -54,7 +60,9 @@ export async function buildStack(
   });
   const clusterId = await checkManager(context);
   const [images, commit] = await Promise.all([
-    provideImages(context, builds, flags),
+    converted === undefined
+      ? provideImages(context, builds, flags)
+      : deployedImages(context, name, builds),
     commitOf(context, project.workTree),
   ]);
   return { stack, project, directories, flags, images, commit, clusterId };
@@ -120,6 +128,22 @@ function plannedServices({ plan, wanted }: PlannedDeployment): PlannedService[] 
 function undoPolicy({ readAs }: Project, { rollback }: DeployFlags): UndoPolicy {
   if (rollback !== undefined) return rollback ? "always" : "never";
   return readAs === "compose" ? "default" : "never";
+}
+
+/** A service that is not deployed keeps the name of its image, and the managers refuse it. */
+async function deployedImages(
+  { client }: CommandContext,
+  stack: string,
+  builds: readonly PlannedBuild[],
+): Promise<BuiltImages> {
+  const services = await client.request("GET /services", ofStack(stack));
+  const images = services.map(({ Spec }) => Spec.TaskTemplate?.ContainerSpec?.Image ?? "");
+  return new Map(
+    builds.map(({ name }) => {
+      const image = `${STORE_HOST}/${name}`;
+      return [image, images.find((deployed) => deployed.startsWith(`${image}@`)) ?? name];
+    }),
+  );
 }
 
 async function provideImages(

@@ -16,7 +16,11 @@ import { missingLabelWarnings } from "./compose/compose-labels.js";
 import { awaitFreedSubnets } from "./compose/freed-subnets.js";
 import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
 import { disagreementWarnings } from "./core/directory-declarations.js";
-import { newVolumeLines, withSeededConversions } from "./directories/describe-volumes.js";
+import {
+  importLines,
+  newVolumeLines,
+  withSeededConversions,
+} from "./directories/describe-volumes.js";
 import { encryptionOf } from "./encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange, withRecipeMove } from "./interruptions.js";
@@ -157,6 +161,7 @@ function linesOf(planned: PlannedDeployment, plan: DeploymentPlan): string[] {
         `create network ${network.Name ?? ""}${hasEncryption(network) ? " (encrypted)" : ""}`,
     ),
     ...newVolumes,
+    ...(plan.Import ? importLines(plan.Import) : []),
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
     ...(plan.SnapshotVolumes ? [`take a snapshot of ${plan.SnapshotVolumes.join(", ")}`] : []),

@@ -38,7 +38,7 @@ export interface ReadStack extends ProjectWithVolumes {
 /** @param existing the services that the stack has now */
 export async function wantedRelease(
   context: CommandContext,
-  { flags, images, project, stack }: ReadStack,
+  { directories, flags, images, project, stack }: ReadStack,
   existing: readonly Service[],
 ): Promise<WantedRelease> {
   const networks = await missingNetworks(context.client, stack.name, stack.networks);
@@ -69,12 +69,16 @@ export async function wantedRelease(
       ...(auth !== undefined && { RegistryAuth: auth }),
     });
   }
+  const Imports = directories
+    .filter(({ isImported }) => isImported)
+    .map(({ name, path, source }) => ({ Path: source, Directory: path, Volume: name }));
   return {
     Services: services,
     Networks: networks,
     Secrets: stack.secrets.map(withoutData),
     Configs: stack.configs.map(withoutData),
     GeneratedSecrets: stack.generatedSecrets.map(({ Name = "" }) => Name),
+    ...(Imports.length > 0 && { Imports }),
     Prune: flags.prune === true,
     Detach: flags.detach === true,
   };

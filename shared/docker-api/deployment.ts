@@ -32,6 +32,10 @@ const WantedService = reply(
 );
 export type WantedService = Static<typeof WantedService>;
 
+/** A directory of a host, and the new volume that gets a copy of it. `Directory` is the value of the volume's label. */
+const ImportedDirectory = Type.Object({ Path: Text, Directory: Text, Volume: Text });
+export type ImportedDirectory = Static<typeof ImportedDirectory>;
+
 /** The stack as its files describe it. */
 export const WantedRelease = reply(
   { Services: Type.Array(WantedService) },
@@ -43,6 +47,8 @@ export const WantedRelease = reply(
     Configs: Type.Array(PlannedFile),
     /** The names of the secrets with `x-generate`. One that exists keeps its value, and loses the stack's label. */
     GeneratedSecrets: TextList,
+    /** The first directory contains the others. Their services are stopped for the copy. */
+    Imports: Type.Array(ImportedDirectory),
     /** The stack's other services are removed. */
     Prune: Flag,
     /** The deployment ends when all specs are stored, and waits for no task. */
@@ -50,6 +56,15 @@ export const WantedRelease = reply(
   },
 );
 export type WantedRelease = Static<typeof WantedRelease>;
+
+export interface PlannedImport {
+  readonly Directories: readonly ImportedDirectory[];
+  /** The node that has the directories. */
+  readonly NodeID: string;
+  readonly Hostname: string;
+  /** The names of the services that mount them. */
+  readonly Services: readonly string[];
+}
 
 /** `Services` has the order of the deployment. */
 export interface DeploymentPlan extends StackPlan {
@@ -60,6 +75,7 @@ export interface DeploymentPlan extends StackPlan {
   /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
   readonly GainedSources: readonly string[];
   readonly VolumeMoves?: readonly VolumeMove[];
+  readonly Import?: PlannedImport;
   /** The keys of the volumes of which a snapshot precedes the new tasks. */
   readonly SnapshotVolumes?: readonly string[];
 }

@@ -25,5 +25,4 @@ export type HostPath = Static<typeof HostPath>;
 export interface HostPathRoutes {
   "POST /skep/v1/host-paths": { body: HostPathsRequest; response: readonly HostPath[] };
   "POST /skep/v1/stacks/:id/volumes/:volume": { upload: true; response: VolumeCreateResponse };
-  "POST /skep/v1/stacks/:id/volumes/:volume/import": { response: VolumeCreateResponse };
 }

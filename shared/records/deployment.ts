@@ -52,7 +52,7 @@ export const DeploymentState = Type.Object({
   retriedAtMs: Type.Optional(Type.Number()),
   /** The names of services whose specs are written, and whose new tasks do not start yet. */
   held: Type.Optional(TextList),
-  /** The names of services whose tasks were stopped for the restore of a snapshot, until their specs are written. */
+  /** The names of services whose tasks were stopped for a restore or for the copy of a directory, until their specs are written. */
   stopped: Type.Optional(TextList),
   /** The operations on volumes that it has begun. `key` names the first volume, and `to` is a host name. */
   moves: Type.Optional(Type.Array(Type.Object({ id: Text, key: Text, to: Text }))),

@@ -13,8 +13,8 @@ export class SimulatedDisks implements VolumesOfNodes {
   readonly paths = new Set<string>();
   /** By the volume's name: its host, and the entries of its archive with their modes, or the imported path. */
   readonly filled = new Map<string, { host: string; content: string[] }>();
-  /** The import of this path fails. */
-  failingPath: string | undefined;
+  /** Each import awaits this, and fails if it does. */
+  duringImport: (path: string, signal: AbortSignal) => Promise<unknown> = () => Promise.resolve();
 
   read(): Promise<never> {
     return Promise.reject(new UnavailableError("these disks have no content"));
@@ -33,12 +33,12 @@ export class SimulatedDisks implements VolumesOfNodes {
     await this.#fill(nodeId, volume, content);
   };
 
-  carryOut: VolumesOfNodes["carryOut"] = async (nodeId, order) => {
+  carryOut: VolumesOfNodes["carryOut"] = async (nodeId, order, { signal }) => {
     if (order.kind !== "find-path" && order.kind !== "import") return;
     const { path } = order;
     if (!this.paths.has(`${this.#hostOf(nodeId)}:${path}`)) throw new NotFoundError("path", path);
     if (order.kind !== "import") return;
-    if (path === this.failingPath) throw new UnavailableError("the disk is full");
+    await this.duringImport(path, signal);
     await this.#fill(nodeId, order, [path]);
   };
 

@@ -3,7 +3,10 @@ import { statSync } from "node:fs";
 import { join, posix } from "node:path";
 
 import { containerOptions } from "../../../shared/model/container-options.js";
-import { parseSettingEntry } from "../../../shared/model/volumes/directory-volumes.js";
+import {
+  parseSettingEntry,
+  SETTINGS_LIST,
+} from "../../../shared/model/volumes/directory-volumes.js";
 import { containsPath } from "../../../shared/model/volumes/host-directories.js";
 import type { Caller } from "../../images/programs.js";
 import type { Project } from "../project.js";
@@ -22,6 +25,10 @@ import { fitsConfig, fitsFolder } from "./local-files.js";
 export interface DirectoryVolume extends ChosenVolume {
   /** The volume is new, and the client creates it with the project's files, owners and modes. */
   readonly isSeeded: boolean;
+  /** The volume is new, and the leader creates it with the files of a host's directory. */
+  readonly isImported: boolean;
+  /** It is not external, and has no options of a driver. A share, for example, has its content elsewhere. */
+  readonly isPlain: boolean;
   /** The project has the directory, and nothing in it. */
   readonly isEmpty: boolean;
   /** The sources inside it that have volumes of their own. */
@@ -53,6 +60,8 @@ export async function chooseContent(
   const volume: DirectoryVolume = {
     ...chosen,
     isSeeded: canSeed(chosen, input) && hasNewOuter,
+    isImported: false,
+    isPlain: isPlain(chosen, input),
     isEmpty: false,
     inner: others.map((other) => other.source).filter((other) => containsPath(source, other)),
     settings: [],
@@ -66,7 +75,9 @@ export async function chooseContent(
     const isSetting = size > 0 && fitsConfig(size) && !looksLikeData(source) && isText(source);
     return { ...seeded, ...(isSetting ? { settings: [""] } : { dataChangedAtMs: mtimeMs }) };
   }
-  const content = readContent(source, (path) => volume.inner.includes(path));
+  // A directory that was copied out of its volume has that list.
+  const leftOut = [...volume.inner, join(source, SETTINGS_LIST)];
+  const content = readContent(source, (path) => leftOut.includes(path));
   const isEmpty = content.isComplete && content.entries.length === 0;
   // A checkout's owner says nothing about the task's user, so the image decides.
   if (isEmpty && content.hasPlaceholders) return volume;
@@ -77,14 +88,17 @@ export async function chooseContent(
   return { ...seeded, isEmpty, settings, untracked, dataChangedAtMs };
 }
 
-/** A volume with options of its own, such as a share, has its content elsewhere. */
-function canSeed({ isNew, key }: ChosenVolume, { project }: ContentInput): boolean {
+function canSeed(volume: ChosenVolume, input: ContentInput): boolean {
+  return volume.isNew && isPlain(volume, input);
+}
+
+function isPlain({ key }: ChosenVolume, { project }: ContentInput): boolean {
   const {
     driver = "local",
     driver_opts: options,
     external,
   } = project.model.volumes?.get(key) ?? {};
-  return isNew && driver === "local" && options === undefined && external !== true;
+  return driver === "local" && options === undefined && external !== true;
 }
 
 /** A database that cannot be read still changes its directory when it starts and stops. */

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { relative } from "node:path";
 
 import { shellWord } from "../../../shared/core/shell-word.js";
+import type { PlannedImport } from "../../../shared/docker-api/deployment.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { PlannedStandbys } from "../../../shared/docker-api/stack-plan.js";
 import { serviceName } from "../../../shared/model/service.js";
@@ -26,6 +27,13 @@ export function newVolumeLines(directories: readonly DirectoryVolume[], folder: 
     });
 }
 
+export function importLines({ Directories, Hostname, Services }: PlannedImport): string[] {
+  return [
+    `stop ${Services.join(", ")} for the copy`,
+    ...Directories.map(({ Path, Volume }) => `copy ${Path} of ${Hostname} to volume ${Volume}`),
+  ];
+}
+
 function asWritten({ mounts, source }: DirectoryVolume, folder: string): string {
   if (!mounts.some(({ volume }) => volume.isRelative === true)) return source;
   const path = relative(folder, source);
@@ -35,6 +43,7 @@ function asWritten({ mounts, source }: DirectoryVolume, folder: string): string 
 function detailsOf(volume: DirectoryVolume, path: string): string[] {
   const { dataChangedAtMs, isSeeded, name, settings, shape, source } = volume;
   const freeing = "if no task writes there, add :ro, so that the service can run on any host";
+  if (volume.isImported) return [];
   if (!isSeeded && dataChangedAtMs !== undefined)
     return [`it gets no data from ${path}, because it has a driver's options or is external`];
   if (!volume.isLocal) {
@@ -69,7 +78,10 @@ export function withSeededConversions(
   specs: readonly ServiceSpec[],
 ): PlannedStandbys {
   const seeded = directories
-    .filter(({ isSeeded, name }) => isSeeded && standbys.Volumes.includes(name))
+    .filter(
+      ({ isImported, isSeeded, name }) =>
+        (isSeeded || isImported) && standbys.Volumes.includes(name),
+    )
     .map(({ name }) => name);
   const users = specs
     .filter(({ TaskTemplate = {} }) =>

@@ -49,7 +49,8 @@ function replace(mount: BindMount, replacements: Replacements): ServiceVolume[] 
   if (own !== undefined) return [volumeMount(own, mount, target), ...inner];
   const outer = subpaths.get(source);
   const found = names.isOfProject(source) ? "in-project" : "nowhere";
-  if (outer === undefined) return [{ ...mount.volume, found }, ...inner];
+  if (outer === undefined)
+    return [{ ...mount.volume, found, volumeKey: names.keyOf(source) }, ...inner];
   const volume = { nocopy: true, subpath: posix.relative(outer.source, source) };
   return [{ type: "volume", source: outer.key, target, volume, ...accessOf(mount) }, ...inner];
 }

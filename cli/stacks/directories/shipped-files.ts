@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { basename, join, posix, relative } from "node:path";
 
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { BadValueError } from "../../errors.js";
 import type { Problems } from "../core/problems.js";
@@ -34,8 +35,16 @@ interface Shipment {
   readonly warning?: string;
 }
 
-export function withShippedFiles(project: Project, problems: Problems): ComposeFile {
+/** @param deployed the services of the stack */
+export function withShippedFiles(
+  project: Project,
+  deployed: readonly ServiceSpec[],
+  problems: Problems,
+): ComposeFile {
   const { model } = project;
+  const secrets = deployed
+    .flatMap(({ TaskTemplate }) => TaskTemplate?.ContainerSpec?.Secrets ?? [])
+    .map(({ SecretName }) => SecretName);
   const objects = { configs: new Map(model.configs), secrets: new Map(model.secrets) };
   const services = new Map<string, ComposeService>();
   for (const [name, service] of model.services ?? []) {
@@ -47,15 +56,17 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
     for (const volume of service.volumes ?? []) {
       const at = positionOfMount(project, name, volume);
       try {
-        const { files, source, volumes: mounts, warning } = shipmentOf(volume, service, project);
+        const { files, source, volumes: mounts, warning } = shipmentOf(volume, service);
         volumes.push(...mounts);
         if (warning !== undefined) problems.warn(at, `services.${name}.volumes: ${warning}`);
         for (const file of files) {
           const object = fileObject(project, join(source, file.path), file);
-          objects[file.section].set(object.name, object);
+          // Git does not keep the mode that has made a file a secret.
+          const section = secrets.includes(object.name) ? "secrets" : file.section;
+          objects[section].set(object.name, object);
           const access = { mode: file.mode, uid: String(file.uid), gid: String(file.gid) };
           const target = posix.join(volume.target ?? "", file.path);
-          references[file.section].push({ source: object.name, target, ...access });
+          references[section].push({ source: object.name, target, ...access });
         }
       } catch (error) {
         if (!(error instanceof BadValueError)) throw error;
@@ -75,9 +86,9 @@ function positionOfMount(project: Project, name: string, { target }: ServiceVolu
 }
 
 /** @throws BadValueError */
-function shipmentOf(volume: ServiceVolume, service: ComposeService, { folder }: Project): Shipment {
+function shipmentOf(volume: ServiceVolume, service: ComposeService): Shipment {
   const { found, isRelative, read_only: isReadOnly, settings } = volume;
-  const { source = "", target = "" } = volume;
+  const { source = "", target = "", volumeKey = "its key" } = volume;
   if (settings !== undefined) {
     const files = settings.paths.flatMap((path) =>
       readLocalFiles(join(settings.source, path), () => false).files.map((file) => ({
@@ -103,8 +114,7 @@ function shipmentOf(volume: ServiceVolume, service: ComposeService, { folder }: 
   );
   const volumes = folders.map((path) => emptyFolder(posix.join(target, path)));
   if (isReadOnly === true) return { volumes, files, source };
-  const key = slug(relative(folder, source));
-  const warning = `${shownPath(source)} is shipped read-only; add :ro to confirm that, or add ${key} to the top-level volumes if a task writes to it`;
+  const warning = `${shownPath(source)} is shipped read-only, so a write to ${target} fails. Add :ro to confirm that. If a task writes to it, add ${volumeKey} to the top-level volumes, which keeps the writes and ties the service to a host.`;
   return { volumes, files, source, warning };
 }
 

@@ -50,6 +50,8 @@ export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
   readonly isRelative?: boolean;
   /** Set for an absolute source that no host has: whether it is a path of the project, or does not exist. */
   readonly found?: "in-project" | "nowhere";
+  /** Set for a path that is shipped: the key under which the top-level `volumes` can ask for a volume instead. */
+  readonly volumeKey?: string;
   /** The project's files that each deployment brings into this volume. The paths are relative to `source`. */
   readonly settings?: {
     readonly source: string;

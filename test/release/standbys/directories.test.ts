@@ -48,15 +48,16 @@ describeWithLab("a project with directories", () => {
   afterAll(() => folder[Symbol.dispose]());
 
   /** @returns both outputs of a command line in the project's directory */
-  async function skep(line: string): Promise<string> {
-    const script = `cd "$0" && export COMPOSE_FILE=compose.yaml:skep.yaml && skep ${line}`;
+  async function shell(line: string): Promise<string> {
+    const script = `cd "$0" || exit; export COMPOSE_FILE=compose.yaml:skep.yaml; ${line}`;
     const command = ["sh", "-c", script, folder.path] as const;
     const host = HOSTS.find((name) => cluster.lab.isOn(name))!;
     const { status, stderr, stdout } = await cluster.lab.exec(host, command);
-    expect(status, `skep ${line}: ${stdout}${stderr}`).toBe(0);
+    expect(status, `${line}: ${stdout}${stderr}`).toBe(0);
     return stdout + stderr;
   }
 
+  const skep = (line: string) => shell(`skep ${line}`);
   const deploy = () => skep("deploy --resolve-image=never");
   const within = (service: string, script: string) =>
     skep(`exec -T myshop_${service} sh -ec '${script}'`);
@@ -108,6 +109,14 @@ describeWithLab("a project with directories", () => {
     expect(await within("app", "cat /conf/b.conf")).toBe("b2\n");
   });
 
+  test("keeps a task's file that a release has adopted, when that release is rolled back", async () => {
+    folder.write("conf/own.conf", "own\n");
+    folder.write("conf/new.conf", "new\n");
+    await deploy();
+    await skep("rollback");
+    expect(await within("app", "ls /conf")).toBe("a.conf\nb.conf\nown.conf\n");
+  });
+
   test("has all of it on the standby after the loss of its host, and takes a release meanwhile", async () => {
     await within("app", "echo last >>/app.db; sync");
     const writtenMs = Date.now();
@@ -133,12 +142,22 @@ describeWithLab("a project with directories", () => {
     await cluster.converged();
   });
 
-  test("finds the host that has a directory, and turns that into a volume", async () => {
+  test("finds the host that has a directory, and turns that into a volume although the client is killed", async () => {
     await cluster.run("host3", ["sh", "-c", "mkdir -p /run/old && echo old >/run/old/row"]);
-    folder.write("compose.yaml", `${COMPOSE}  old: { <<: *service, volumes: [/run/old:/old] }\n`);
+    // The task ignores this signal, so the client is killed while the service stops.
+    const old =
+      "old: { <<: *service, volumes: [/run/old:/old], stop_signal: SIGTERM, stop_grace_period: 5s }";
+    folder.write("compose.yaml", `${COMPOSE}  ${old}\n`);
     await deploy();
     await within("old", "echo bound >>/old/row");
-    expect(await skep("volume convert /run/old")).toContain("1 out of 1 tasks, stable");
+    const killed = await shell(`skep volume convert /run/old & client=$!
+      until skep service ps myshop_old | grep -q Shutdown; do kill -0 $client || exit; done
+      kill -KILL $client; wait $client; echo "status $?"`);
+    expect(killed).toMatch(/copy \/run\/old of host3[^]*status 137/);
+    expect(killed).not.toContain("copied from");
+    await eventuallyPasses(async () => {
+      expect(await within("old", "grep /old /proc/self/mountinfo")).toContain(" btrfs ");
+    });
     await within("old", "echo converted >>/old/row");
     await deploy();
     expect(await within("old", "cat /old/row")).toBe("old\nbound\nconverted\n");

@@ -27,6 +27,7 @@ export interface ClientFate {
 const TIMEOUT_MS = 2 * MINUTE_MS;
 const ANSWER_LIMIT_MS = 3 * SECOND_MS;
 const USER: OperationUser = { User: "ci", Role: "operator", Address: "192.0.2.1", Agent: "skep" };
+const ADMIN: OperationUser = { ...USER, Role: "admin" };
 
 export class Clients {
   /** The version of each deployment, by its id. */
@@ -46,7 +47,8 @@ export class Clients {
     const id = `deploy-${++this.#count}`;
     this.versions.set(id, version);
     this.#context.log(`${id}: ${JSON.stringify({ ...version, ...fate })}`);
-    void this.#run(id, async (deployer) => {
+    void this.#run(id, async (operator) => {
+      const deployer = version.directory === undefined ? operator : { ...operator, by: ADMIN };
       await this.#acquire(deployer, { Source: sourceOf(version) });
       await this.write((tx) => putUpload(tx, leaseOf(tx.view, deployer).key, uploadOf(version)));
       if (fate.vanishesBeforeStart === true) return;

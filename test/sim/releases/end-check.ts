@@ -57,9 +57,10 @@ export function findEndViolation(
 function describeServers(specs: readonly ServiceSpec[]): string[] {
   return specs
     .filter(({ Name }) => Name !== DATABASE && Name !== MIGRATION && Name !== SETUP)
-    .map(({ Mode = {}, Name = "", TaskTemplate }) =>
-      [Name, ...Object.keys(Mode), TaskTemplate?.ContainerSpec?.Image].join(" "),
-    )
+    .map(({ Mode = {}, Name = "", TaskTemplate }) => {
+      const { Image, Mounts = [] } = TaskTemplate?.ContainerSpec ?? {};
+      return [Name, ...Object.keys(Mode), Image, ...Mounts.map(({ Source }) => Source)].join(" ");
+    })
     .sort();
 }
 

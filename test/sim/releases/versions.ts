@@ -22,6 +22,8 @@ export const ADDRESS = "shop.test";
 export const DATABASE = "shop_db";
 export const MIGRATION = "shop_migrate";
 export const SETUP = "shop_setup";
+export const DIRECTORY = "/srv/shop";
+export const DIRECTORY_VOLUME = "shop_srv-shop";
 const SECRET = "shop_key";
 const LABELS = { [STACK_LABEL]: STACK };
 
@@ -54,6 +56,8 @@ export interface Version {
   readonly migrationTag?: number;
   /** With this tag, the stack has a service without `restart` that ends with 0. */
   readonly setupTag?: number;
+  /** The worker writes to a directory of its host, or the deployment converts that directory. */
+  readonly directory?: "mounted" | "converted";
   readonly defect?: Defect | undefined;
 }
 
@@ -144,6 +148,7 @@ export function wantedRelease(version: Version): WantedRelease {
   const worker = {
     ...specOf(version, "worker", {
       Secrets: [{ SecretID: SECRET, SecretName: SECRET, File: file }],
+      ...directoryMount(version),
     }),
     ...(version.isWorkerGlobal && { Mode: { Global: {} } }),
   };
@@ -159,7 +164,19 @@ export function wantedRelease(version: Version): WantedRelease {
     ],
     Secrets: [{ Spec: { Name: SECRET, Labels: LABELS }, Sha256: digest, Bytes: data.length }],
     Prune: true,
+    ...(version.directory === "converted" && {
+      Imports: [{ Path: DIRECTORY, Directory: DIRECTORY, Volume: DIRECTORY_VOLUME }],
+    }),
   };
+}
+
+function directoryMount({ directory }: Version): ContainerSpec {
+  if (directory === undefined) return {};
+  const source =
+    directory === "mounted"
+      ? ({ Type: "bind", Source: DIRECTORY } as const)
+      : ({ Type: "volume", Source: DIRECTORY_VOLUME } as const);
+  return { Mounts: [{ ...source, Target: "/files" }] };
 }
 
 function setupOf(version: Version): WantedService[] {

@@ -6,6 +6,7 @@ import { routerKeeper } from "../../../manager/features/routes/router-keeper.js"
 import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
 import type { DeploymentOptions } from "../../../manager/features/stacks/deployments/deployments.js";
 import { releaseLoops } from "../../../manager/features/stacks/deployments/release-loops.js";
+import { VOLUME_ACCESS } from "../../../manager/features/volumes/memory.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
@@ -23,6 +24,7 @@ import type { Violation } from "../whole/check-context.js";
 import { describeEvent } from "../whole/describe-event.js";
 import { Clients } from "./clients.js";
 import { ReleaseContext } from "./databases.js";
+import { directoryCopier } from "./directory-copier.js";
 import { findEndViolation } from "./end-check.js";
 import { openTunnel, reportTraffic, statusOf } from "./routers.js";
 import { currentLease } from "./stack-state.js";
@@ -160,6 +162,7 @@ export class World {
       },
       memory,
     };
+    memory.set(VOLUME_ACCESS, directoryCopier(this.context, this.hosts, clock));
     return [
       ...releaseLoops({ ...term, features: FEATURES, manager }),
       routerKeeper({ ...term, random: random.fork("router") }),

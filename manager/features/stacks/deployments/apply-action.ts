@@ -26,6 +26,7 @@ import {
   planServiceRotation,
 } from "../../../api/secrets/core/rotation.js";
 import { acceptSpec, createChange, updateChange } from "../../../api/services/accept-service.js";
+import { planServiceUpdate } from "../../../api/services/core/service-changes.js";
 import { ignoredSettings } from "../../../networks/core/ignored-settings.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
 import { createRecord, removeRecord } from "../../../store/records/write-records.js";
@@ -102,6 +103,8 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
     }
     case "stop-services":
       return action.names.map((name) => stopTasks(tx, name));
+    case "restart-services":
+      return action.names.flatMap((name) => restartTasks(tx, actor, name));
     case "deploy-service":
       return deployService(tx, actor, action.service);
   }
@@ -126,6 +129,18 @@ function stopTasks(tx: Transaction, name: string): LogLine {
   for (const { desired, id: taskId } of tx.view.tasksOfService(id))
     if (shouldRun(desired)) tx.apply({ kind: "want-task", taskId, desired: "shutdown" });
   return { Text: `Stopping service ${name}` };
+}
+
+/** The service keeps its spec, and gets the revision that ends a stop. */
+function restartTasks(tx: Transaction, { by }: Actor, name: string): LogLine[] {
+  const { atMs, view } = tx;
+  const service = view.serviceByName(name);
+  const present = service && view.revision(service.id, service.revision)?.template;
+  if (service === undefined || present === undefined) return [];
+  const template = { ...present, ForceUpdate: (present.ForceUpdate ?? 0) + 1 };
+  const planned = { atMs, by: by.Agent, expectedVersion: service.version };
+  tx.apply(planServiceUpdate(view, service, { frame: service.frame, template }, planned));
+  return [{ Text: `Starting service ${name} again` }];
 }
 
 function writeService(tx: Transaction, actor: Actor, service: StagedService): LogLine[] {

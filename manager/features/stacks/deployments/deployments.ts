@@ -7,6 +7,7 @@ import type { Operation } from "../../../../shared/docker-api/operation.js";
 import type { RouteList } from "../../../../shared/docker-api/routes.js";
 import { assert } from "../../../../shared/errors/assert.js";
 import { newId } from "../../../../shared/model/ids.js";
+import { seededLabels } from "../../../../shared/model/volumes/directory-volumes.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { DeploymentState } from "../../../../shared/records/deployment.js";
 import { checkWritesOf } from "../../../api/access/check-writes.js";
@@ -155,6 +156,15 @@ export class Deployments implements OperationKind<
           probeUntilAnswered(options, router, effect.url, signal),
         );
         return { probes: await Promise.all(probes) };
+      }
+      case "import": {
+        const { Directory, Path: path, Volume: name } = effect.directory;
+        const { stack } = this.#find(options.manager.store.committed, id).actor;
+        const volume = { name, slot: "", restoredAt: "", labels: seededLabels(stack, Directory) };
+        await options.manager.memory
+          .get(VOLUME_ACCESS)
+          .carryOut(effect.nodeId, { kind: "import", path, ...volume }, { signal });
+        return {};
       }
       case "snapshot":
         await options.manager.memory

@@ -5,23 +5,16 @@ import { Limiter } from "../../../../shared/async/limiter.js";
 import { within } from "../../../../shared/async/time-limit.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { type HostPath, HostPathsRequest } from "../../../../shared/docker-api/host-paths.js";
-import type { VolumeCreateResponse } from "../../../../shared/docker-api/volume.js";
 import { ClusterError } from "../../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
-import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import {
-  DIRECTORY_LABEL,
-  SEEDED_LABEL,
-} from "../../../../shared/model/volumes/directory-volumes.js";
+import { seededLabels } from "../../../../shared/model/volumes/directory-volumes.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
-import type { NewVolume } from "../../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../../shared/tar/volume-archive.js";
-import { type ApiContext, readCommitted } from "../../../api/api-context.js";
+import { readCommitted } from "../../../api/api-context.js";
 import { findNode } from "../../../api/lookup/core/find-object.js";
 import { disconnection, pathId, queryText, readJson } from "../../../api/request-input.js";
-import { type RequestWithId, type Route, route } from "../../../api/route.js";
+import { type Route, route } from "../../../api/route.js";
 import { VOLUME_ACCESS, type VolumesOfNodes } from "../memory.js";
 import { reachableNode, unreportedCopy } from "../operations/core/user-requests/volume-checks.js";
 import { checkHostPaths, checkNewVolume, hostsToAsk, isKnownPath } from "./core/host-paths.js";
@@ -74,37 +67,21 @@ export const hostPathRoutes: readonly Route[] = [
     handle: async (request, context, reply) => {
       if (request.headers["content-type"] !== VOLUME_ARCHIVE_TYPE)
         throw new MalformedRequestError(`the content must be sent as ${VOLUME_ARCHIVE_TYPE}`);
-      const content = request.body as Readable;
-      return await createVolume(
-        request,
-        context,
-        request.params.volume,
-        (volumes, nodeId, volume) =>
-          volumes.write(nodeId, { kind: "write", ...volume }, content, disconnection(reply)),
-      );
-    },
-  }),
-
-  route("POST /skep/v1/stacks/:id/volumes/:volume/import", {
-    summary:
-      "Create a new volume of a stack from a directory of its host: `?node=N&path=/srv/app&directory=/srv/app`",
-    isInternal: true,
-    role: "admin",
-    audit: "request",
-    handle: async (request, context, reply) => {
-      const path = queryText(request, "path") ?? "";
-      checkHostPaths([path]);
-      return await createVolume(
-        request,
-        context,
-        request.params.volume,
-        (volumes, nodeId, volume) =>
-          volumes.carryOut(
-            nodeId,
-            { kind: "import", path, ...volume },
-            { signal: disconnection(reply) },
-          ),
-      );
+      const stack = pathId(request);
+      const { volume: name } = request.params;
+      const { node, volumes } = await readCommitted(context, (view, { memory }) => {
+        checkNewVolume(view, stack, name);
+        const chosen = findNode(view, queryText(request, "node") ?? "");
+        return {
+          node: reachableNode(view, unreportedCopy(chosen, name)),
+          volumes: memory.get(VOLUME_ACCESS),
+        };
+      });
+      const labels = seededLabels(stack, queryText(request, "directory") ?? "");
+      const volume = { kind: "write", name, slot: "", restoredAt: "", labels } as const;
+      await volumes.write(node.id, volume, request.body as Readable, disconnection(reply));
+      await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
+      return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: [] };
     },
   }),
 ];
@@ -140,31 +117,4 @@ async function hasPath(search: PathSearch, node: Node, path: string): Promise<bo
     if (!(error instanceof ClusterError)) throw error;
     return error.code === "not-found" ? false : undefined;
   }
-}
-
-async function createVolume(
-  request: RequestWithId,
-  context: ApiContext,
-  name: string,
-  fill: (volumes: VolumesOfNodes, nodeId: NodeId, volume: NewVolume) => Promise<void>,
-): Promise<VolumeCreateResponse> {
-  const stack = pathId(request);
-  const directory = queryText(request, "directory") ?? "";
-  const labels = { [STACK_LABEL]: stack, [DIRECTORY_LABEL]: directory, [SEEDED_LABEL]: "true" };
-  const { node, volumes } = await readCommitted(context, (view, { memory }) => {
-    checkNewVolume(view, stack, name);
-    const chosen = findNode(view, queryText(request, "node") ?? "");
-    return {
-      node: reachableNode(view, unreportedCopy(chosen, name)),
-      volumes: memory.get(VOLUME_ACCESS),
-    };
-  });
-  await fill(volumes, node.id, {
-    name,
-    slot: "",
-    restoredAt: "",
-    labels,
-  });
-  await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
-  return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: [] };
 }

@@ -1,5 +1,6 @@
 /** The input of the deployments' planner, and the steps that it returns. */
 import { SECOND_MS } from "../../../../../shared/core/time.js";
+import type { ImportedDirectory } from "../../../../../shared/docker-api/deployment.js";
 import type {
   LogLine,
   Operation,
@@ -51,7 +52,7 @@ export interface DeploymentWrites extends Progress {
 
 /** The writes that concern the stack's volumes. */
 export interface DataWrites {
-  /** These services are written before their turn, because their volumes move now. */
+  /** These services are written before their turn, because their volumes move or are created now. */
   readonly sharers?: readonly StagedService[];
   /** A move that may commit, now that the specs are written. */
   readonly releasedMove?: Move;
@@ -72,6 +73,7 @@ export type DeploymentEffect =
   | { readonly kind: "dry-run" }
   | { readonly kind: "probe"; readonly url: string; readonly routers: readonly RouterStatus[] }
   | { readonly kind: "snapshot"; readonly nodeId: NodeId; readonly order: SnapshotOrder }
+  | { readonly kind: "import"; readonly nodeId: NodeId; readonly directory: ImportedDirectory }
   | { readonly kind: "last-lines"; readonly failure: DeploymentFailure };
 
 export type RouterProbe = RouteProbe & { readonly host: string };

@@ -37,7 +37,7 @@ import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
 /** The changes of a deployment or of a rollback, in a form that both share. */
-interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Remove"> {
+interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Import" | "Remove"> {
   readonly RemovesFirst: boolean;
   /** The actions on networks, secrets and configs. */
   readonly objects: readonly Action[];
@@ -223,6 +223,7 @@ function changeStages(changes: StackChanges): Stage[] {
   if (RemovesFirst) stages.push(...removals);
   if (sources.length > 0) stages.push({ kind: "await-writers", sources });
   stages.push(...objects.map(act));
+  if (changes.Import !== undefined) stages.push({ kind: "import-directories", ...changes.Import });
   const [databases, services] = splitAtDatabases(changes);
   if (databases.length > 0) stages.push({ kind: "roll-out", services: databases });
   stages.push(...changes.passwordRotations.map(act));

@@ -11,6 +11,11 @@ import { epochOf } from "../../../../store/core/epoch.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { planSecondTry } from "./blame.js";
 import { planConversions } from "./data/conversions.js";
+import {
+  describeUnusedImports,
+  planImportStage,
+  restartOnDirectory,
+} from "./data/import-directories.js";
 import { checkMoves } from "./data/move-volumes.js";
 import { planRestore } from "./data/restore-data.js";
 import {
@@ -83,8 +88,10 @@ function advance(input: StageInput): DeploymentStep {
   // A service whose mode changes is created again even after a cancellation, so that it does not stay deleted.
   const removed = halfReplacedService(input, stage);
   if (removed !== undefined) return deploy(input, removed);
-  // Neither does a cancellation leave services down that were stopped for a restore.
+  // Neither does a cancellation leave services down that were stopped for a restore or a copy.
   const hasStopped = state.stopped?.some((name) => view.serviceByName(name) !== undefined) === true;
+  const restart = operation.IsCancelled === true ? restartOnDirectory(input) : undefined;
+  if (restart !== undefined) return restart;
   if (operation.IsCancelled === true && !hasStopped)
     return endEarly(input, { outcome: "interrupted", message: describeCancellation(input) });
   if (state.hostFault !== undefined)
@@ -108,6 +115,8 @@ function advance(input: StageInput): DeploymentStep {
       return planRollout(input, stage.services);
     case "restore-data":
       return planRestore(input, stage);
+    case "import-directories":
+      return planImportStage(input, stage);
     case "await-conversions":
       return planConversions(input, stage.added);
     case "remove-unused-files":
@@ -144,9 +153,12 @@ function describeCancellation({ operation, plan, state }: StageInput): string {
     : `interrupted before these were deployed: ${[...new Set(left)].join(", ")}`;
 }
 
-/** A service that was stopped for a restore gets no task without a write. So it is written before an early end, out of its turn. */
+/** A service that was stopped gets no task without a write. So it is written before an early end, out of its turn. */
 function startStopped(input: StageInput): DeploymentStep | undefined {
   const { plan, results, state } = input;
+  const restart = restartOnDirectory(input);
+  if (restart !== undefined)
+    return results.get("restart")?.error === undefined ? restart : undefined;
   const stopped = stagedServices(plan.stages).filter(({ name }) => state.stopped?.includes(name));
   return firstStep(stopped, (service) => {
     try {
@@ -179,7 +191,12 @@ function endEarly(
   ending: DeploymentEnding & { readonly message: string },
 ): DeploymentStep {
   const unfinished = unfinishedSwitch(input);
-  const lines = [ending.message, ...(unfinished?.lines ?? []), ...describeStopped(input)];
+  const lines = [
+    ending.message,
+    ...(unfinished?.lines ?? []),
+    ...describeUnusedImports(input),
+    ...describeStopped(input),
+  ];
   const message = lines.join("\n").trim();
   return {
     kind: "change",

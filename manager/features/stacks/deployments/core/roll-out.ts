@@ -112,9 +112,8 @@ function withoutWaiting(
 function asDue({ state }: StageInput, service: StagedService): StagedService {
   const { held = [], stopped = [] } = state;
   if (held.includes(service.name)) return { ...service, write: "keep" };
-  return stopped.includes(service.name)
-    ? { ...service, write: "restore", isForced: true }
-    : service;
+  if (!stopped.includes(service.name)) return service;
+  return { ...service, write: service.write === "put" ? "put" : "restore", isForced: true };
 }
 
 /**

@@ -2,7 +2,7 @@
  * The stages of a deployment or a rollback. The leader derives them from the dry run and stores them before
  * the first change, so a later release of Skep must be able to read them.
  */
-import type { FileName } from "../../../../../shared/docker-api/deployment.js";
+import type { FileName, PlannedImport } from "../../../../../shared/docker-api/deployment.js";
 import type { NetworkCreateRequest } from "../../../../../shared/docker-api/network.js";
 import type { RouteMove, RouteSwitch } from "../../../../../shared/docker-api/routes.js";
 import type { VolumeMove } from "../../../../../shared/docker-api/stack-plan.js";
@@ -26,6 +26,7 @@ export type Stage =
   | ({ readonly kind: "check-image" } & ImageCheck)
   | RouteStage
   | RestoreStage
+  | ({ readonly kind: "import-directories" } & PlannedImport)
   /** Waits until the volumes with a standby are in their pools. `added` has the sources that get their standby now. */
   | { readonly kind: "await-conversions"; readonly added: readonly string[] }
   | { readonly kind: "remove-unused-files" };
@@ -89,7 +90,7 @@ export type Action =
       readonly name: string;
       readonly changesMode?: boolean;
     }
-  | { readonly kind: "stop-services"; readonly names: readonly string[] }
+  | { readonly kind: "stop-services" | "restart-services"; readonly names: readonly string[] }
   | { readonly kind: "deploy-service"; readonly service: StagedService };
 
 /** A service in a stage. All its names have the stack's prefix. */

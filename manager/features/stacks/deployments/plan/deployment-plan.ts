@@ -22,6 +22,7 @@ import { FORMER_LABEL } from "../../../../../shared/model/recipe.js";
 import { hasSwitch, routeMoves, splitAtSwitch } from "../../../../../shared/model/route-moves.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
+import { requireRole } from "../../../../api/access/core/api-client.js";
 import { decodeRegistryAuth } from "../../../../api/registries/stored-auth.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -32,6 +33,7 @@ import { checkRecipes } from "./core/check-recipes.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
 import { consentWarnings } from "./core/consent-warnings.js";
+import { checkKeepsVersions, planImport } from "./core/directory-import.js";
 import { becomesServer } from "./core/runs-once.js";
 import { pooledVolumes } from "./core/snapshots.js";
 import { completeWantedSpec, createsTasks, serviceToReplace } from "./core/wanted-spec.js";
@@ -49,7 +51,7 @@ interface DeploymentInput extends DryRunInput {
   readonly wanted: WantedRelease;
 }
 
-type Order = Pick<DeploymentPlan, "MoveInterruption" | "Remove" | "RouteMoves">;
+type Order = Pick<DeploymentPlan, "Import" | "MoveInterruption" | "Remove" | "RouteMoves">;
 
 /** @throws ClusterError the error of the first change that is refused */
 export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
@@ -77,11 +79,17 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
   const losing = [...removed, ...moves.map(({ From }) => From)];
   const interruption =
     wanted.Detach === true ? "--detach does not wait" : describeHandOver(change, losing);
+  // An operator's task could not read such a directory either.
+  if ((wanted.Imports ?? []).length > 0)
+    requireRole(input.client, "admin", "the conversion of a directory");
+  const Import = planImport(view, stack, wanted);
   const plan = yield* planBestOrder(input, {
+    ...(Import && { Import }),
     Remove: unused,
     RouteMoves: moves,
     MoveInterruption: interruption,
   });
+  if (Import !== undefined) checkKeepsVersions(plan);
   if (wanted.Detach !== true) checkSuccessors(view, plan);
   const startsTasks = wanted.Detach !== true && plan.Services.some(createsTasks);
   const saved = startsTasks ? pooledVolumes(view, stack).map(({ key }) => key) : [];
@@ -195,7 +203,7 @@ function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & Stack
       Services: services.map((service) => plannedService(view, service)),
       RemoveLast: hasSwitch(order) ? unused : [],
     },
-    { takesVolumes: input.wanted.Detach !== true },
+    { takesVolumes: input.wanted.Detach !== true && !order.Import, imported: order.Import },
   );
   return { ...plan, ...order };
 }

@@ -4,6 +4,7 @@
  */
 import { mapInSteps, type Steps } from "../../../../../shared/core/steps.js";
 import { findDifferences } from "../../../../../shared/differences.js";
+import type { PlannedImport } from "../../../../../shared/docker-api/deployment.js";
 import type { ServicePlan } from "../../../../../shared/docker-api/plan-and-explain.js";
 import type { RouteMove } from "../../../../../shared/docker-api/routes.js";
 import type {
@@ -43,6 +44,7 @@ import { checkRouterObjects } from "../../../routes/check-routes.js";
 import { switchRoutes } from "../../../routes/route-owners.js";
 import { planStandbys } from "../../../volumes/standbys/core/standby-plan.js";
 import { policyWarnings } from "../../../volumes/warnings/core/policy-warnings.js";
+import { isImported, reportAfterImport } from "./core/directory-import.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 import { simulateMove } from "./core/volume-moves.js";
@@ -91,6 +93,7 @@ export interface StackChanges {
   readonly removeLast: readonly Service[];
   /** Volumes follow the services whose constraints exclude their node. */
   readonly takesVolumes: boolean;
+  readonly imported?: PlannedImport | undefined;
   /** The ids of the secrets and configs whose data the managers do not have yet. */
   readonly unread?: ReadonlySet<string>;
   /** Whether this effect restarts the services that follow the changed service. */
@@ -159,7 +162,7 @@ class StackDryRun {
   }
 
   *run(): Steps<StackOutcome> {
-    const { objects, removeFirst, removeLast, services } = this.#changes;
+    const { imported, objects, removeFirst, removeLast, services } = this.#changes;
     const view = this.#head;
     const before = view.services();
     const mounts = mountsByService(view);
@@ -171,6 +174,7 @@ class StackDryRun {
     yield* mapInSteps(objects, (change) =>
       this.#apply(this.#check(change.object, (state) => change.plan(state)) ?? []),
     );
+    if (imported !== undefined) this.#apply([reportAfterImport(view, imported)]);
     if (this.#changes.takesVolumes) this.#takeVolumesAlong();
     yield* mapInSteps(services, (change) => this.#changeService(change, { isPostponed: false }));
     // A service may need a port that a later service has given up meanwhile.
@@ -183,7 +187,7 @@ class StackDryRun {
       .filter((service) => service !== undefined);
     const standbys = planStandbys(view, { before, changed });
     const warnings = [
-      ...mountWarnings(view, mounts),
+      ...mountWarnings(view, mounts, (path) => isImported(path, imported?.Directories ?? [])),
       ...policyWarnings(view, before),
       ...standbys.warnings,
       ...nameWarnings(view, names, lookups),

@@ -67,13 +67,14 @@ import {
   type ServiceChange,
   type ServiceEffect,
   type ServiceOutcome,
+  type StackChanges,
 } from "./stack-dry-run.js";
 
 /** @throws ClusterError the error of the first change that is refused, with its object's name */
 export function* planStackChanges(
   input: DryRunInput,
   request: StackPlanRequest,
-  { takesVolumes = false } = {},
+  { imported, takesVolumes = false }: Partial<Pick<StackChanges, "imported" | "takesVolumes">> = {},
 ): Steps<StackPlan & Pick<DeploymentPlan, "VolumeMoves">> {
   const {
     Configs = [],
@@ -99,6 +100,7 @@ export function* planStackChanges(
     ),
     removeLast: yield* mapInSteps(RemoveLast, (id) => findService(view, id)),
     takesVolumes,
+    imported,
     unread: files.unread,
     // A service whose mode changes is removed, and created again.
     restartsFollowers: (effect) => removedNames.has(effect.plan.Name) || replacesTasks(effect),
