@@ -26,7 +26,7 @@ export const convertCommand = defineCommand({
     const project = await readForCluster(context, flags, { stackName: flags["project-name"] });
     // A tag that has moved would make this a deployment of another version.
     const deployFlags = { ...flags, "resolve-image": "changed" } as const;
-    const compared = await withDeployedRecipes(context.client, project, deployFlags);
+    const compared = await withDeployedRecipes(context.client, project, {});
     const built = await buildStack(context, compared, deployFlags, path);
     const question = `The services of ${path} will be stopped while it is copied. Continue?`;
     if (flags.plan !== true && shouldConfirm(context, flags))
