@@ -115,13 +115,23 @@ function namedFiles(variables: Variables, files: ProjectFiles): Paths | undefine
 
 /** Looks for a default file in `folder` and above it. */
 function defaultFile(folder: string, files: ProjectFiles): Paths {
-  const firstOf = (names: readonly string[]): string | undefined =>
-    names.map((name) => relative("", join(folder, name))).find((path) => files.exists(path));
-  const file = firstOf(DEFAULT_FILES);
+  const file = firstOf(DEFAULT_FILES, folder, files);
   if (file === undefined)
     return folder === dirname(folder)
       ? { paths: [], notes: [] }
       : defaultFile(dirname(folder), files);
   const notes = folder === resolve() ? [] : [`Reading ${file}`];
-  return { paths: [file], override: firstOf(OVERRIDE_FILES), notes };
+  return { paths: [file], override: findOverride(folder, files), notes };
+}
+
+export function findOverride(folder: string, files: ProjectFiles): string | undefined {
+  return firstOf(OVERRIDE_FILES, folder, files);
+}
+
+function firstOf(
+  names: readonly string[],
+  folder: string,
+  files: ProjectFiles,
+): string | undefined {
+  return names.map((name) => relative("", join(folder, name))).find((path) => files.exists(path));
 }

@@ -1,10 +1,12 @@
 /** Reads a project as `skep deploy` does. Whether its override file counts depends on the stack's last release. */
+import { basename } from "node:path";
+
 import { type CommandContext, printLine } from "../context.js";
 import { unless } from "../optional-answer.js";
 import { Problems } from "./core/problems.js";
 import { findCurrentStack } from "./current-stack.js";
 import { chosenFiles, type FileFlags } from "./file-flags.js";
-import { findFiles, isOverrideFile } from "./find-files.js";
+import { findFiles, findOverride } from "./find-files.js";
 import { lastSource } from "./local-stack.js";
 import type { Project } from "./project.js";
 import { ProjectFiles } from "./project-files.js";
@@ -18,17 +20,17 @@ export async function readForCluster(
   wanted: Pick<Reading, "stackName" | "service">,
 ): Promise<Project> {
   const reading = { ...wanted, dialect: "compose", interpolation: "replace-variables" } as const;
-  if (flags["compose-file"] !== undefined) return readProject(given, flags, reading);
   const context = withCachedFiles(given);
   const files = new ProjectFiles((path) => context.readText(path), new Problems());
   const { isSearched, override } = findFiles(chosenFiles(flags, context.env), files);
+  let deployedFiles: readonly string[] | undefined;
   if (override !== undefined) {
     const stack = wanted.stackName ?? findCurrentStack(context, flags) ?? "";
-    const deployedFiles = await filesOfStack(context, stack);
-    return readProject(context, flags, { ...reading, deployedFiles });
+    deployedFiles = await filesOfStack(context, stack);
   }
-  const project = readProject(context, flags, reading);
-  if (isSearched) await warnOfMissingOverride(context, project.name);
+  const project = readProject(context, flags, { ...reading, deployedFiles });
+  if (isSearched || findOverride(project.folder, files) !== undefined)
+    await warnOfOmittedFiles(context, project);
   return project;
 }
 
@@ -54,13 +56,18 @@ async function filesOfStack(
   return services.length > 0 ? [] : undefined;
 }
 
-/** Git usually ignores the override file, so a fresh clone lacks it. */
-async function warnOfMissingOverride(context: CommandContext, stack: string): Promise<void> {
-  const source = await unless("failed", lastSource(context.client, stack));
-  const missing = source?.Files.find(isOverrideFile);
-  if (missing === undefined) return;
+/** Git usually ignores the override file, so a fresh clone lacks it. A list of `-c` leaves it out too. */
+async function warnOfOmittedFiles(
+  context: CommandContext,
+  { files, name }: Project,
+): Promise<void> {
+  const source = await unless("failed", lastSource(context.client, name));
+  const read = new Set(files.map((path) => basename(path)));
+  // Another first file is another way to describe the whole stack.
+  const omitted = source?.Files.slice(1).filter((path) => !read.has(basename(path))) ?? [];
+  if (omitted.length === 0) return;
   printLine(
     context.stderr,
-    `WARNING: the stack was deployed with ${missing}, which this directory lacks, so its settings are left out`,
+    `WARNING: the last release also had ${omitted.join(", ")}, whose settings are now left out: to keep them, name all files with -c`,
   );
 }

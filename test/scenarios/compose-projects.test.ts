@@ -68,13 +68,15 @@ describe("the override file", () => {
     return run;
   }
 
-  test("is read for a new stack and from then on, and is missed in a clone", async () => {
+  test("is read for a new stack and from then on, and is missed in a clone and among named files", async () => {
     await using shop = await ReleasedProject.start();
     expect((await deploy(shop, FILES)).stderr).toContain(`${OVERRIDE} too, as Compose does`);
     expect((await deploy(shop, FILES)).stderr).not.toContain(OVERRIDE);
     expect(await shop.image()).toBe("web:2");
     const { stderr } = await deploy(shop, { "compose.yaml": web("web:1") });
-    expect(stderr).toContain(`deployed with ${OVERRIDE}, which this directory lacks`);
+    expect(stderr).toContain(`the last release also had ${OVERRIDE}`);
+    await deploy(shop, FILES, "compose.yaml", OVERRIDE);
+    expect((await deploy(shop, FILES, "compose.yaml")).stderr).toContain(`also had ${OVERRIDE}`);
   });
 
   test("reaches a stack that was deployed without it only once it has been named", async () => {
