@@ -42,7 +42,9 @@ test("a project whose variables are not set yet gets the recipe", async () => {
 
 test("the PostgreSQL of a published file is replaced in a second file", async () => {
   using folder = new ProjectFolder({ "compose.yaml": published("postgres:16-alpine") });
-  expect(await add(folder, "-c", "compose.yaml", "-c", "skep.yaml")).toMatch(/^Created skep.yaml/);
+  expect(await add(folder, "-c", "compose.yaml", "-c", "skep.yaml")).toMatch(
+    /^Created skep.yaml.*`skep deploy -c \S+ -c '?skep.yaml.*`skep deploy --plan -c \S+ -c '?skep.yaml/s,
+  );
   expect(filesOf(folder, ".")).toEqual({
     "compose.yaml": published("postgres:16-alpine"),
     "skep.yaml": "services:\n  sql:\n    x-postgres: true\n",

@@ -17,7 +17,7 @@ import { POSTGRES_KEY } from "../stacks/schema/postgres.js";
 import { withKey } from "./insert-key.js";
 import { type RecipeContext, type Survey, surveyProject } from "./project-survey.js";
 import { encode, explainFileError, writeWhole } from "./project-text.js";
-import { updateCommand } from "./recipe-copy.js";
+import { updateCommand, withFiles } from "./recipe-copy.js";
 
 const GUIDE = `${docsCommand("database")} covers settings, backups and failures.`;
 
@@ -47,7 +47,10 @@ export function addRecipe(context: RecipeContext, choice: FileChoice, chosen?: s
   } catch (error) {
     throw explainFileError("cannot add postgres", error);
   }
-  printLine(context.stdout, service === undefined ? usageOfNew(key) : usageOfOwn(key));
+  printLine(
+    context.stdout,
+    service === undefined ? usageOfNew(key, choice) : usageOfOwn(key, choice),
+  );
 }
 
 function serviceOf({ services }: Survey): string {
@@ -97,7 +100,7 @@ function checkProject(context: RecipeContext, { choice, content, file, key }: Ed
   }
 }
 
-function usageOfNew(key: string): string {
+function usageOfNew(key: string, choice: FileChoice): string {
   return `Give each service that uses the database these settings, in the form that its driver expects:
 
     environment:
@@ -106,12 +109,12 @@ function usageOfNew(key: string): string {
     depends_on:
       ${key}: { condition: service_healthy }
 
-A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster with at least three managers.
+A service that lists its networks also needs \`default\`. Then run \`${withFiles("deploy", choice)}\` on a cluster with at least three managers.
 ${GUIDE}`;
 }
 
-function usageOfOwn(key: string): string {
-  return `The next \`skep deploy\` replaces ${key} with three members, on a cluster with at least three managers. They keep its name, user,
+function usageOfOwn(key: string, choice: FileChoice): string {
+  return `The next \`${withFiles("deploy", choice)}\` replaces ${key} with three members, on a cluster with at least three managers. They keep its name, user,
 database and password, so the application needs no change. The database is down while its data moves in, and the former
-volume stays. \`skep deploy --plan\` shows the steps. ${GUIDE}`;
+volume stays. \`${withFiles("deploy --plan", choice)}\` shows the steps. ${GUIDE}`;
 }

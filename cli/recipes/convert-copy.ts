@@ -19,7 +19,7 @@ import { POSTGRES_KEY } from "../stacks/schema/postgres.js";
 import { optionsOf, ownSetup } from "./copy-changes.js";
 import { type RecipeContext, surveyProject } from "./project-survey.js";
 import { explainFileError, readIfExists, writeWhole } from "./project-text.js";
-import { checkMerged, recordOf } from "./recipe-copy.js";
+import { checkMerged, recordOf, withFiles } from "./recipe-copy.js";
 import { type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
 
 const HEADER = `# PostgreSQL that survives the loss of any one of three hosts. ${docsCommand("database")} shows its guide.
@@ -53,7 +53,7 @@ export function convertCopies(context: RecipeContext, choice: FileChoice): void 
     }
   }
   print(
-    "\nReview and commit the files, and run `skep deploy`, which replaces one member after the other. Upgrade skep\nwherever the project is deployed, also in CI.",
+    `\nReview and commit the files, and run \`${withFiles("deploy", choice)}\`, which replaces one member after the other. Upgrade skep\nwherever the project is deployed, also in CI.`,
   );
 }
 

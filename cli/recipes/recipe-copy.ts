@@ -58,11 +58,19 @@ export function checkMerged(folder: string, record: RecipeRecord): void {
 }
 
 /** Builds the command that converts a copy, with the flags by which the user has chosen the project. */
-export function updateCommand({ envFiles = [], files = [], folder }: FileChoice): string {
+export function updateCommand(choice: FileChoice): string {
+  return withFiles("add postgres --update", choice);
+}
+
+/** An advised command must read the same files as the command that advises it. */
+export function withFiles(
+  command: string,
+  { envFiles = [], files = [], folder }: FileChoice,
+): string {
   const flags = [
     ...files.filter((file) => file !== STDIN).map((file) => `-c ${shellWord(file)}`),
     ...envFiles.map((file) => `--env-file ${shellWord(file)}`),
     ...(folder === undefined ? [] : [`--project-directory ${shellWord(folder)}`]),
   ];
-  return ["skep", "add", "postgres", "--update", ...flags].join(" ");
+  return ["skep", command, ...flags].join(" ");
 }

@@ -38,7 +38,7 @@ export const PROJECT_EXAMPLES = [
   ["Add a database with three members, at db:5432", "skep add postgres"],
   [
     "Replace the PostgreSQL of a published file, which stays unchanged",
-    "skep add postgres -c compose.yaml -c skep.yaml",
+    "skep add postgres -c compose.yaml -c compose.override.yaml",
   ],
   ["Replace the files that Skep 0.5.0 wrote with a few lines", "skep add postgres --update"],
   ["List the stacks", "skep stack ls"],
