@@ -48,6 +48,8 @@ export const FORMER_NAMES: readonly (readonly [former: string, present: string])
   ["guides/uploads", "guides/data"],
   ["guides/vms", "reference/vms"],
   ["guides/vpn", "reference/vpn"],
+  ["concepts/anonymous-volumes", "reference/directory-details#anonymous-volumes"],
+  ["concepts/anonymous-volumes#get-the-data-back", "reference/directory-details#get-the-data-back"],
   ["concepts/availability", "reference/task-details#the-minimum-of-ready-tasks"],
   ["concepts/backups", "guides/backups"],
   ["concepts/backups#when-a-host-is-lost", "reference/backup-details#automatic-recovery"],

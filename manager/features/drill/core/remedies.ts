@@ -9,7 +9,7 @@ export const ADD_STANDBY = `give its volumes \`x-standby: true\`, so that it sta
 
 export const SHARE_FILES = `keep the files in a bucket, or in a volume on a share outside the cluster (${docsCommand("data")})`;
 
-export const NAME_VOLUME = `give the data a named volume with backups, or, if it is only a cache, give the containers the label skep.anonymous-volumes=renew (${docsCommand("anonymous-volumes")})`;
+export const NAME_VOLUME = `give the data a named volume with backups, or, if it is only a cache, give the containers the label skep.anonymous-volumes=renew (${docsCommand("directory-details anonymous-volumes")})`;
 
 export function findCause(service: string): string {
   return `bring its tasks back first; \`skep service explain ${service}\` says what they lack`;

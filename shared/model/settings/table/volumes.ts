@@ -46,7 +46,7 @@ export const VOLUMES = group(
 export const DIRECTORIES = group(
   {
     title: "Directories of hosts",
-    page: "concepts/host-directories.md",
+    page: "reference/directory-details.md#directories-of-hosts",
     place: "service",
     labelPrefix: "skep.directories",
     compose: { section: "service", key: "x-directories" },
@@ -96,7 +96,7 @@ export const SHARED = group(
 export const ANONYMOUS_VOLUMES = group(
   {
     title: "Anonymous volumes",
-    page: "concepts/anonymous-volumes.md",
+    page: "reference/directory-details.md#anonymous-volumes",
     place: "container",
     labelPrefix: "skep.anonymous-volumes",
     main: "policy",

@@ -64,7 +64,7 @@ function findingOf(
     cause: `Volume ${Name} on ${nodeHostname(node)} has data that ${Slot} wrote to ${Target} before it started on another host with an empty volume`,
     remedy:
       `If you need that data, save it with \`skep volume backup ${volume} FILE\`. Then run \`skep volume rm ${volume}\`. ` +
-      `See ${docsCommand("anonymous-volumes get-the-data-back")}.`,
+      `See ${docsCommand("directory-details get-the-data-back")}.`,
     stacks: stack === undefined ? [] : [stack],
   };
 }

@@ -159,7 +159,7 @@ export function prunedVolumeWarnings(view: StoreView, name: string): string[] {
   const copies = runningCopies(view, service);
   if (copies.length === 0) return [];
   return [
-    `${name} is removed, and no other service gets the data in its ${describeVolumes(copies)}. The last copy stays: see ${docsCommand("anonymous-volumes get-the-data-back")}.`,
+    `${name} is removed, and no other service gets the data in its ${describeVolumes(copies)}. The last copy stays: see ${docsCommand("directory-details get-the-data-back")}.`,
   ];
 }
 
@@ -192,7 +192,7 @@ function describeLoss(service: Service, loss: Loss, copies: readonly AnonymousCo
   const remedy = line === undefined ? "" : ` The line \`${line}\` keeps such data.`;
   return (
     `${serviceName(service.frame)} starts without the data in its ${describeVolumes(copies)}, because ${REASONS[loss]}.${remedy}` +
-    ` The last copy stays on ${hosts.join(", ")}: see ${docsCommand("anonymous-volumes get-the-data-back")}.`
+    ` The last copy stays on ${hosts.join(", ")}: see ${docsCommand("directory-details get-the-data-back")}.`
   );
 }
 
