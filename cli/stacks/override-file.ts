@@ -1,12 +1,16 @@
 /**
- * Decides whether the override file is read. Compose always reads it, and many applications keep their ports and
- * passwords there. But it often has settings for development, so a deployed stack gets it only on request.
+ * Decides whether the override file is read. Compose always reads it, but it often has settings for development, and
+ * pipelines of 0.5.0 rely on its being left out. So a new stack gets only a file that was written for the cluster, and
+ * a deployed stack gets the file only on request.
  */
 import { Problems } from "./core/problems.js";
 import type { Dialect } from "./core/shape.js";
 import { type FoundFiles, isOverrideFile } from "./find-files.js";
 import type { ProjectFiles } from "./project-files.js";
 import { projectName } from "./project-name.js";
+
+/** The text is searched, because a file that is left out must cause no error. */
+const KEY_FOR_CLUSTER = /^[^#\n]*\bx-(route|standby|postgres)["']?\s*:/m;
 
 export interface OverrideChoice {
   readonly dialect: Dialect;
@@ -24,7 +28,9 @@ export function withOverrideFile(
   if (override === undefined || file === undefined) return found;
   const both = `-c ${file} -c ${override}`;
   const noted = (note: string): FoundFiles => ({ ...found, notes: [...notes, note] });
-  if (dialect === "stack") return noted(`${override} is not read: to add it, use ${both}`);
+  const isForCluster = (): boolean => files.contains(override, KEY_FOR_CLUSTER);
+  if (dialect === "stack" || (deployedFiles === undefined && !isForCluster()))
+    return noted(`${override} is not read: to add it, use ${both}`);
   if (deployedFiles?.some(isOverrideFile) === false)
     return noted(
       `${override} is not read, because the stack was deployed without it: to add it, run \`skep deploy ${both}\` once`,

@@ -42,6 +42,16 @@ export class ProjectFiles {
     }
   }
 
+  /** A file that cannot be read or decoded contains nothing. */
+  contains(path: string, pattern: RegExp): boolean {
+    try {
+      return pattern.test(this.#readText(path));
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError)) throw error;
+      return false;
+    }
+  }
+
   /**
    * @param label the name of the file in messages
    * @throws ComposeFileError, BadValueError if the file cannot be read

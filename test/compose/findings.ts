@@ -84,13 +84,23 @@ const CHOICE_OF_FILES: readonly Finding[] = [
   ],
   [
     "an override file of another name",
-    { files: { "compose.yaml": web(), "docker-compose.override.yml": web("user: a") } },
+    {
+      files: {
+        "compose.yaml": web(),
+        "docker-compose.override.yml": `x-standby: false\n${web("user: a")}`,
+      },
+    },
     { ".user": "a" },
     "Reading docker-compose.override.yml too",
   ],
   [
     "an override file that renames the project",
-    { files: { "compose.yaml": web(), "compose.override.yaml": `name: dev\n${web("user: a")}` } },
+    {
+      files: {
+        "compose.yaml": web(),
+        "compose.override.yaml": `name: dev\nx-standby: false\n${web("user: a")}`,
+      },
+    },
     { ".user": undefined, name: "myshop" },
     "compose.override.yaml is not read, because it renames the stack",
   ],

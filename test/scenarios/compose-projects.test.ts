@@ -48,7 +48,7 @@ test("stack deploy refuses braces that are no placeholder, as Swarm does", async
 
 describe("the override file", () => {
   const OVERRIDE = "compose.override.yaml";
-  const FILES = { "compose.yaml": web("web:1"), [OVERRIDE]: web("web:2") };
+  const FILES = { "compose.yaml": web("web:1"), [OVERRIDE]: `x-standby: false\n${web("web:2")}` };
 
   /** Deploys from a directory with these files. `named` are the files of `-c`. */
   async function deploy(
@@ -77,6 +77,16 @@ describe("the override file", () => {
     expect(stderr).toContain(`the last release also had ${OVERRIDE}`);
     await deploy(shop, FILES, "compose.yaml", OVERRIDE);
     expect((await deploy(shop, FILES, "compose.yaml")).stderr).toContain(`also had ${OVERRIDE}`);
+  });
+
+  test("is left out of a new stack if it has no key for the cluster, as in 0.5.0", async () => {
+    await using shop = await ReleasedProject.start();
+    const { stderr } = await deploy(shop, {
+      ...FILES,
+      [OVERRIDE]: "# x-route: a.test\nnot: [valid",
+    });
+    expect(stderr).toContain(`${OVERRIDE} is not read: to add it, use -c`);
+    expect(await shop.image()).toBe("web:1");
   });
 
   test("reaches a stack that was deployed without it only once it has been named", async () => {
