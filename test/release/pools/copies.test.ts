@@ -13,9 +13,9 @@ import { DockerEngine } from "../../../worker/engine/docker/docker-engine.js";
 import type { TaskRun } from "../../../worker/engine/engine.js";
 import { VolumeEngine } from "../../../worker/volumes/volume-engine.js";
 import { volumeSize } from "../../../worker/volumes/volume-size.js";
+import { newCopy, NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
-import { newCopy, NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const detailOf = (host: PoolHost, name: string) => host.list.reported?.VolumeDetails?.[name];
 

@@ -8,9 +8,9 @@ import { afterAll, expect, test } from "vitest";
 import type { CopyName } from "../../../shared/model/volumes/copy-name.js";
 import { freezerGroup } from "../../../worker/engine/core/freezer-group.js";
 import { DEVICE_LINKS } from "../../../worker/engine/core/pooled-options.js";
+import { NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
-import { NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const CGROUPS = "/sys/fs/cgroup";
 const IS_V2 = existsSync(join(CGROUPS, "cgroup.controllers"));

@@ -6,9 +6,9 @@ import { expect, test } from "vitest";
 
 import { MIB } from "../../../shared/core/bytes.js";
 import { MINUTE_MS } from "../../../shared/core/time.js";
+import { newCopy, NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
-import { newCopy, NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const write = (name: string, mebibytes: number): string =>
   `dd if=/dev/zero of=${name} bs=1M count=${mebibytes} conv=fsync 2>&1`;

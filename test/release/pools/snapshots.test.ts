@@ -4,9 +4,9 @@ import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 
 import type { SnapshotName } from "../../../shared/model/standby/moment.js";
+import { NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
-import { NO_POOL, PoolHost, signal } from "../../e2e/one-host/pool/pool-hosts.js";
 
 const FILL = `head -c 5000000 /dev/urandom > large; cp --reflink large shared; mkfifo fifo; mknod null c 1 3
   echo run > program; chown 12:34 program; chmod 6750 program; ln program linked; ln -s /etc/passwd link
