@@ -84,6 +84,10 @@ test("no service gets a new password before every task of its database has it", 
   expect(site.passwordsOf("myshop_web")).toEqual(["second"]);
   expect([...site.early]).toEqual([]);
   expect(stdout).not.toMatch(/db.*unchanged/);
+
+  const rotation = "secret rotate --detach myshop_password -";
+  const { stderr } = await site.project.swarm.skep(rotation, { input: "third" });
+  expect(stderr).toContain("the next deployment of stack myshop takes this secret from its files");
 });
 
 test("a failed update of the database leaves the password of its clients alone", async () => {

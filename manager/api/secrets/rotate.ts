@@ -7,6 +7,7 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { VERSION_OF_LABEL } from "../../../shared/model/secret.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { updateInBatches } from "../../store/batches.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
@@ -74,12 +75,15 @@ export async function rotate(
   await writer.update((tx) => {
     for (const change of planCleanup(kind, tx.view, name)) tx.apply(change);
   });
-  const Warnings =
-    kind.kind === "secret"
+  const rotated = kind.byName(store.committed, name);
+  const Warnings = [
+    ...deploymentWarnings(kind, rotated),
+    ...(kind.kind === "secret"
       ? features.flatMap((feature) => feature.secretWarnings?.(store.committed, name) ?? [])
-      : [];
+      : []),
+  ];
   return {
-    ID: kind.byName(store.committed, name)?.id ?? "",
+    ID: rotated?.id ?? "",
     Services: services.map(({ id, frame }) => ({
       ID: id,
       Name: serviceName(frame),
@@ -88,6 +92,15 @@ export async function rotate(
     SkippedJobs: outdatedJobs.map(({ frame }) => serviceName(frame)),
     ...(Warnings.length > 0 && { Warnings }),
   };
+}
+
+/** Generated and external secrets lack the label of a stack, and keep their value. */
+function deploymentWarnings({ kind }: FileKind, file: StoredFile | undefined): string[] {
+  const stack = file?.spec.Labels?.[STACK_LABEL];
+  if (stack === undefined) return [];
+  return [
+    `the next deployment of stack ${stack} takes this ${kind} from its files again: put the new value there too, or the former value returns`,
+  ];
 }
 
 export function checkIsCurrent({ kind }: FileKind, { spec }: StoredFile): void {
