@@ -1,6 +1,6 @@
 /**
- * The names of the manual's pages and sections. `docs/guides/releases.md` has the full name `guides/ci`, and the
- * short name `ci`. Its topic is the short name, unless another page has that too.
+ * The names of the manual's pages and sections. `docs/guides/https.md` has the full name `guides/https`, and the
+ * short name `https`. Its topic is the short name, unless another page has that too.
  */
 import { FORMER_NAMES } from "./former-names.js";
 
