@@ -65,8 +65,9 @@ test("every argument and flag that names an object of a project declares its kin
     for (const [name, flag] of Object.entries(flags))
       if (flag.valueType !== undefined) check(`${path} --${name}`, name, flag.completion);
   }
-  // These name a new object, an object of another cluster, or a service of the stack in their first argument.
+  // These name a new object, an object of another cluster, a key of the file, or a service of the stack in their first argument.
   expect(undeclared).toEqual([
+    "add --service",
     "config create",
     "import --secret",
     "import --service",

@@ -27,6 +27,7 @@ test("the services that only get new builds share one line", () => {
     wanted: {},
     orphans: [],
     newVolumes: [],
+    recipeLines: [],
     plan: { Services, Secrets: [], Configs: [], Remove: [], RouteMoves: [] },
   };
   const summary = stackPlanSummary(planned as unknown as PlannedDeployment, "hidden");
