@@ -26,7 +26,7 @@ const WIDTH_MIN = 40;
 export const docsCommand = defineCommand({
   name: "docs",
   summary: "Show a page of the manual, search it, or list the pages",
-  synopsis: "[OPTIONS] [TOPIC [SECTION] | WORD...]",
+  synopsis: "[OPTIONS] [TOPIC [SECTION]|WORD...]",
   arguments: ANY_ARGUMENTS,
   completion: { kind: "computed", wordsAfter: nextWords },
   flags: {
