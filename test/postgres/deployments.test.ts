@@ -153,6 +153,36 @@ test("after `stack rm`, the members return to their data unless the former serve
   await shop.deployed(compose(recipe(), { rest: NEW_VOLUMES }), "--plan");
 });
 
+test("after `stack rm`, the user decides between the members and a directory of a host", async () => {
+  const disks = new SimulatedDisks();
+  for (const host of ["manager1", "n1", "n2"]) disks.paths.add(`${host}:/srv/pgdata`);
+  await using shop = await startProject(disks);
+  const data = "/srv/pgdata:/var/lib/postgresql/data";
+  await shop.deployed(compose("", { data }));
+  await shop.deployed(compose(recipe(), { data }));
+  await shop.output("stack rm myshop");
+
+  const file = compose(recipe(), { data });
+  expect((await shop.deploy(file, "--plan")).stderr).toContain("cannot tell which is newer");
+  await shop.deployed(compose(recipe(), { data, rest: NEW_VOLUMES }), "--plan");
+  await shop.deployed(file.replace('image: "postgres:16",', ""));
+  expect(servicesOf(shop)).toEqual(["sql", "sql-etcd", "web"]);
+});
+
+test("a password that the files have is changed there, and not by a rotation", async () => {
+  await using site = await start();
+  const { shop } = site;
+  await shop.deployed(compose(recipe()));
+  const rotate = (name: string) =>
+    shop.swarm.skep(`secret rotate --detach myshop_${name} -`, { input: "b" });
+  const secrets = await shop.output("secret ls -q");
+  const { status, stderr } = await rotate("sql_password");
+  expect(stderr).toContain("change POSTGRES_PASSWORD");
+  expect(status).toBe(1);
+  expect(await shop.output("secret ls -q")).toBe(secrets);
+  expect((await rotate("sql_archive")).status).toBe(0);
+});
+
 test("an image that lacks an extension fails while the former server runs, and the same volumes then do", async () => {
   await using site = await start();
   const { events, shop } = site;

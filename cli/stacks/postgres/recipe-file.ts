@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 
-import { FORMER_LABEL, RECIPE_LABELS } from "../../../shared/model/recipe.js";
+import { FORMER_LABEL, PASSWORD_TARGET, RECIPE_LABELS } from "../../../shared/model/recipe.js";
 import type { Variables } from "../core/interpolate.js";
 import { POSTGRES_CHANGES } from "./changes.js";
 import { MAJOR_RELEASE } from "./images.js";
@@ -142,7 +142,7 @@ function databaseService(database: Database): object {
     },
     networks: own === undefined ? [`${key}-private`, "default"] : [`${key}-private`],
     secrets: [
-      { source: password, target: "db_password" },
+      { source: password, target: PASSWORD_TARGET },
       { source: adminPassword, target: "db_admin_password" },
       { source: `${key}_archive`, target: "db_archive" },
     ],
@@ -186,7 +186,7 @@ function checkService(database: Database): object {
     environment: { DB_FORMER: key },
     init: true,
     restart: "no",
-    secrets: [{ source: passwordSecret(database), target: "db_password" }],
+    secrets: [{ source: passwordSecret(database), target: PASSWORD_TARGET }],
     deploy: { labels: { [FORMER_LABEL]: `${stack}_${key}` } },
   };
 }

@@ -18,7 +18,13 @@ import type { ApiContext } from "../api-context.js";
 import type { FileKind, StoredFile } from "../lookup/core/file-kind.js";
 import { findFile } from "../lookup/core/find-object.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
-import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./core/rotation.js";
+import {
+  checkIsNoDeployedPassword,
+  planCleanup,
+  planNewVersion,
+  planServiceRotation,
+  usersOf,
+} from "./core/rotation.js";
 
 export interface RotationRequest {
   readonly reference: string;
@@ -36,7 +42,7 @@ export interface RotationRequest {
 /** A rotation that has begun is completed, even if the client disconnects. */
 const NEVER = new AbortController().signal;
 
-/** @throws InvalidArgumentError; NotFoundError, AmbiguousError */
+/** @throws InvalidArgumentError, FailedPreconditionError; NotFoundError, AmbiguousError */
 export async function rotate(
   { features, host, random }: ApiContext,
   kind: FileKind,
@@ -55,6 +61,7 @@ export async function rotate(
     const current = findFile(kind.kind, kind.all(tx.view), reference);
     kind.checkNotReserved(current.spec.Name);
     checkIsCurrent(kind, current);
+    checkIsNoDeployedPassword(tx.view, current);
     // The role is checked now, because the services are updated by later commands.
     for (const service of usersOf(kind, tx.view, current.spec.Name ?? "", except).services)
       checkService(tx.view, service, client);

@@ -2,6 +2,7 @@
  * Keeps a deployment from starting a database on other data than its clients have written. The managers decide
  * that, because a client of 0.5.0 ignores `x-postgres`.
  */
+import type { Mount } from "../../../../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../../../shared/errors/cluster-error.js";
 import { dataMounts } from "../../../../../../shared/model/default-order.js";
@@ -73,6 +74,12 @@ function checkReturn(view: StoreView, after: ServiceSpec, wanted: readonly Servi
   const members = volumesOf(view, [after]);
   const [first] = members;
   if (first === undefined) return;
+  const formers = servicesOfMove(name, wanted);
+  const directory = formers.map(dataMount).find((mount) => mount?.Type === "bind");
+  if (directory !== undefined)
+    throw new FailedPreconditionError(
+      `both ${first.name} and the directory ${directory.Source ?? ""} have data of ${name}, and Skep cannot tell which is newer. If the members have run last, remove \`image\` from the service. Otherwise give their volumes new names: see ${docsCommand("postgres-details if-the-move-fails")}`,
+    );
   const lastWriteMs = (volumes: readonly VolumeFacts[]): number =>
     Math.max(
       ...volumes
@@ -82,7 +89,7 @@ function checkReturn(view: StoreView, after: ServiceSpec, wanted: readonly Servi
     );
   const createdAtMs = members.flatMap(({ copies }) => copies.map(({ origin }) => origin.atMs));
   const membersMs = Math.max(lastWriteMs(members), Math.min(...createdAtMs));
-  const formerMs = lastWriteMs(volumesOf(view, servicesOfMove(name, wanted)));
+  const formerMs = lastWriteMs(volumesOf(view, formers));
   // The record of the former volume may be a moment later than the creation of the members.
   if (formerMs > membersMs + SERVING_AFTER_MS) throw leftFromEarlierMove(first, name);
 }
@@ -106,16 +113,25 @@ function leftFromEarlierMove(volume: VolumeFacts, service: string): FailedPrecon
 }
 
 /** The volume or the directory that has the data of the official image, with the place of the data in it. */
-function dataSource({ TaskTemplate: task }: ServiceSpec): string | undefined {
-  const variable = task?.ContainerSpec?.Env?.find((entry) => entry.startsWith("PGDATA="));
-  const folder = variable?.slice("PGDATA=".length) ?? IMAGE_VOLUME;
-  const [mount] = dataMounts(task)
+function dataSource(spec: ServiceSpec): string | undefined {
+  const mount = dataMount(spec);
+  if (mount === undefined) return undefined;
+  const below = dataFolder(spec).slice(mount.Target?.length);
+  return [mount.Source, mount.VolumeOptions?.Subpath, below].join(":");
+}
+
+function dataMount(spec: ServiceSpec): Mount | undefined {
+  const folder = dataFolder(spec);
+  const [mount] = dataMounts(spec.TaskTemplate)
     .filter(({ Target = "" }) => isWithin(folder, Target))
     .filter(({ Target = "" }) => !isWithin(folder, IMAGE_VOLUME) || isWithin(Target, IMAGE_VOLUME))
     .toSorted((a, b) => (b.Target ?? "").length - (a.Target ?? "").length);
-  if (mount === undefined) return undefined;
-  const below = folder.slice(mount.Target?.length);
-  return [mount.Source, mount.VolumeOptions?.Subpath, below].join(":");
+  return mount;
+}
+
+function dataFolder({ TaskTemplate: task }: ServiceSpec): string {
+  const variable = task?.ContainerSpec?.Env?.find((entry) => entry.startsWith("PGDATA="));
+  return variable?.slice("PGDATA=".length) ?? IMAGE_VOLUME;
 }
 
 function isWithin(path: string, folder: string): boolean {
