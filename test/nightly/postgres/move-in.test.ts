@@ -42,6 +42,8 @@ const WITH_VECTOR =
 const FOR_CLIENTS =
   "copy (select 'host all all all scram-sha-256') to program 'cat >> pg_hba.conf';";
 
+const NO_CLIENTS = "copy (select 'local all all trust') to program 'cat > pg_hba.conf';";
+
 const CHECKSUM =
   "shopt -s globstar; for file in /data/**; do [[ -d $file ]] || cat $file; done | sha256sum";
 
@@ -126,6 +128,12 @@ describeWithEngine("the place of a project's own PostgreSQL", (socket) => {
       await using members = new MembersOnEngine(engine, SHOP);
       await members.onVolume(written(`${FOR_CLIENTS}${sql || DATA}`));
       expect(await members.check()).toMatch(result);
+    });
+
+    test("after no check that the server's rules shut out", async () => {
+      await using members = new MembersOnEngine(engine, SHOP);
+      await members.onVolume(written(`${NO_CLIENTS}${DATA}`));
+      expect(await members.check()).toMatch(/pg_hba.conf.*cannot be checked.*exit 1$/s);
     });
 
     test("by no member if the image lacks an extension", async () => {
