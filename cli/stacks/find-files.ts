@@ -28,8 +28,6 @@ export interface FileChoice {
 export interface FoundFiles {
   /** The paths of the Compose files. The list is empty outside a project. */
   readonly paths: readonly string[];
-  /** Whether neither `-c` nor `COMPOSE_FILE` has named the files. */
-  readonly isSearched: boolean;
   /** The override file beside a file that was searched for. It is not among `paths`. */
   readonly override?: string | undefined;
   /** Relative paths in the files start here. */
@@ -71,7 +69,7 @@ export function findFiles(choice: FileChoice, files: ProjectFiles): FoundFiles {
     checkFoldersAbove(startFolder, resolve(paths[0]), (above) =>
       files.variables(above, [], startVariables),
     );
-  return { paths, isSearched, override, folder, envFiles, variables, notes };
+  return { paths, override, folder, envFiles, variables, notes };
 }
 
 export function isOverrideFile(path: string): boolean {
@@ -121,11 +119,7 @@ function defaultFile(folder: string, files: ProjectFiles): Paths {
       ? { paths: [], notes: [] }
       : defaultFile(dirname(folder), files);
   const notes = folder === resolve() ? [] : [`Reading ${file}`];
-  return { paths: [file], override: findOverride(folder, files), notes };
-}
-
-export function findOverride(folder: string, files: ProjectFiles): string | undefined {
-  return firstOf(OVERRIDE_FILES, folder, files);
+  return { paths: [file], override: firstOf(OVERRIDE_FILES, folder, files), notes };
 }
 
 function firstOf(

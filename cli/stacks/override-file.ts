@@ -4,13 +4,17 @@
  * a deployed stack gets the file only on request.
  */
 import { Problems } from "./core/problems.js";
-import type { Dialect } from "./core/shape.js";
+import type { Dialect, Shape } from "./core/shape.js";
 import { type FoundFiles, isOverrideFile } from "./find-files.js";
 import type { ProjectFiles } from "./project-files.js";
 import { projectName } from "./project-name.js";
+import { composeFile } from "./schema/compose-file.js";
 
 /** The text is searched, because a file that is left out must cause no error. */
-const KEY_FOR_CLUSTER = /^[^#\n]*\bx-(route|standby|postgres)["']?\s*:/m;
+const KEY_FOR_CLUSTER = new RegExp(
+  `^[^#\\n]*\\b(${ownKeys(composeFile).join("|")})["']?\\s*:`,
+  "m",
+);
 
 export interface OverrideChoice {
   readonly dialect: Dialect;
@@ -46,4 +50,10 @@ export function withOverrideFile(
     return noted(`${override} is not read, because it renames the stack: to add it, use ${both}`);
   const reading = `Reading ${override} too, as Compose does: to leave it out, use -c ${file}`;
   return { ...(deployedFiles === undefined ? noted(reading) : found), paths: [file, override] };
+}
+
+function ownKeys({ keys = {} }: Shape<unknown>): string[] {
+  return Object.entries(keys).flatMap(([key, shape]) =>
+    key.startsWith("x-") ? [key] : ownKeys(shape),
+  );
 }

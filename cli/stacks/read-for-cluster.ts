@@ -6,7 +6,7 @@ import { unless } from "../optional-answer.js";
 import { Problems } from "./core/problems.js";
 import { findCurrentStack } from "./current-stack.js";
 import { chosenFiles, type FileFlags } from "./file-flags.js";
-import { findFiles, findOverride } from "./find-files.js";
+import { findFiles } from "./find-files.js";
 import { lastSource } from "./local-stack.js";
 import type { Project } from "./project.js";
 import { ProjectFiles } from "./project-files.js";
@@ -22,15 +22,14 @@ export async function readForCluster(
   const reading = { ...wanted, dialect: "compose", interpolation: "replace-variables" } as const;
   const context = withCachedFiles(given);
   const files = new ProjectFiles((path) => context.readText(path), new Problems());
-  const { isSearched, override } = findFiles(chosenFiles(flags, context.env), files);
+  const { override } = findFiles(chosenFiles(flags, context.env), files);
   let deployedFiles: readonly string[] | undefined;
   if (override !== undefined) {
     const stack = wanted.stackName ?? findCurrentStack(context, flags) ?? "";
     deployedFiles = await filesOfStack(context, stack);
   }
   const project = readProject(context, flags, { ...reading, deployedFiles });
-  if (isSearched || findOverride(project.folder, files) !== undefined)
-    await warnOfOmittedFiles(context, project);
+  await warnOfOmittedFiles(context, project);
   return project;
 }
 
@@ -56,7 +55,7 @@ async function filesOfStack(
   return services.length > 0 ? [] : undefined;
 }
 
-/** Git usually ignores the override file, so a fresh clone lacks it. A list of `-c` leaves it out too. */
+/** Git usually ignores the override file, so a fresh clone lacks it. A list of `-c` can forget any file. */
 async function warnOfOmittedFiles(
   context: CommandContext,
   { files, name }: Project,

@@ -79,6 +79,17 @@ describe("the override file", () => {
     expect((await deploy(shop, FILES, "compose.yaml")).stderr).toContain(`also had ${OVERRIDE}`);
   });
 
+  test("is read for any key of Skep, and any other second file is missed too", async () => {
+    await using shop = await ReleasedProject.start();
+    const second = web("web:2", "x-min-available: 0");
+    await deploy(shop, { ...FILES, [OVERRIDE]: second });
+    expect(await shop.image()).toBe("web:2");
+
+    const files = { "compose.yaml": web("web:1"), "skep.yaml": second };
+    await deploy(shop, files, "compose.yaml", "skep.yaml");
+    expect((await deploy(shop, files, "compose.yaml")).stderr).toContain("also had skep.yaml");
+  });
+
   test("is left out of a new stack if it has no key for the cluster, as in 0.5.0", async () => {
     await using shop = await ReleasedProject.start();
     const { stderr } = await deploy(shop, {
