@@ -98,7 +98,7 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
         notingCancelledMigration(tx, stack, service, () =>
           tx.apply({ kind: "remove-service", serviceId: service.id }),
         );
-      const purpose = action.changesMode === true ? " to create it again" : "";
+      const purpose = action.isReplaced === true ? " to create it again" : "";
       return [{ Text: `Removing service ${action.name}${purpose}` }];
     }
     case "stop-services":

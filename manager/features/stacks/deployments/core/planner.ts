@@ -85,7 +85,7 @@ function advance(input: StageInput): DeploymentStep {
   checkMoves(input);
   if (stage === undefined && state.lateFailure !== undefined) fail(state.lateFailure);
   if (stage === undefined) return end({ outcome: plan.isDetached ? "detached" : "succeeded" });
-  // A service whose mode changes is created again even after a cancellation, so that it does not stay deleted.
+  // A service that was removed to be replaced is created again even after a cancellation, so that it does not stay deleted.
   const removed = halfReplacedService(input, stage);
   if (removed !== undefined) return deploy(input, removed);
   // Neither does a cancellation leave services down that were stopped for a restore or a copy.

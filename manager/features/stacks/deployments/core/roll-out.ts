@@ -64,7 +64,7 @@ function planFailure(
   return step.kind === "change" ? { ...step, rows } : step;
 }
 
-/** Finds the service that a change of mode has removed, and not yet created again. */
+/** Finds the service that was removed to be replaced, and not yet created again. */
 export function halfReplacedService(
   { view }: StageInput,
   stage: Stage | undefined,
@@ -92,7 +92,7 @@ export function deploy(input: StageInput, staged: StagedService): DeploymentStep
     return {
       kind: "change",
       name: `remove ${name}`,
-      action: { kind: "remove-service", id: replaces, name, changesMode: true },
+      action: { kind: "remove-service", id: replaces, name, isReplaced: true },
     };
   // The old tasks would otherwise share their volumes with the new ones.
   return untilStopped(input, liveTasksOf(view, replaces), `the removed tasks of ${name}`) ?? step;

@@ -88,7 +88,7 @@ export type Action =
       readonly kind: "remove-service";
       readonly id: string;
       readonly name: string;
-      readonly changesMode?: boolean;
+      readonly isReplaced?: boolean;
     }
   | { readonly kind: "stop-services" | "restart-services"; readonly names: readonly string[] }
   | { readonly kind: "deploy-service"; readonly service: StagedService };
@@ -97,7 +97,7 @@ export type Action =
 export interface StagedService extends Dependent {
   /** `put` writes the wanted spec, and `restore` the spec of the rollback's target. `keep` only awaits the service. */
   readonly write: "put" | "restore" | "keep";
-  /** The id of the service that has this name and another mode. It is removed first. */
+  /** The id of a service of this name that no update can turn into this one. It is removed first. */
   readonly replaces?: string | undefined;
   /** The addresses of the routes that the service must serve until the switch. */
   readonly keptRoutes?: readonly string[];

@@ -10,7 +10,6 @@ import type { TaskSpec } from "../../../../../../shared/docker-api/task-spec.js"
 import { canaryCount, canaryRevision } from "../../../../../../shared/model/canary.js";
 import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
-import { STANDBY_FORMAT } from "../../../../../../shared/model/standby/replication.js";
 import {
   containsPath,
   hostDirectories,
@@ -26,6 +25,9 @@ import { checkHostPaths, checkNewVolume } from "../../../../volumes/api/core/hos
 import { reachableNode } from "../../../../volumes/operations/core/user-requests/volume-checks.js";
 import { completeWantedSpec } from "./wanted-spec.js";
 
+/** A leader that cannot read this format would start the services on empty volumes. */
+const IMPORTS_FORMAT = 11;
+
 /** @throws ClusterError */
 export function planImport(
   view: StoreView,
@@ -36,8 +38,7 @@ export function planImport(
   const paths = Directories.map(({ Path }) => Path);
   const [path] = paths;
   if (path === undefined) return undefined;
-  // An earlier leader would start the services on empty volumes.
-  checkReadableByManagers(view, STANDBY_FORMAT);
+  checkReadableByManagers(view, IMPORTS_FORMAT);
   checkHostPaths(paths);
   if (wanted.Detach === true) fail(`${path} cannot be converted with --detach`);
   for (const { Volume } of Directories) checkNewVolume(view, stack, Volume);
