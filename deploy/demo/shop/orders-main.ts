@@ -7,6 +7,7 @@
 import { randomUUID } from "node:crypto";
 import { request } from "node:https";
 import type { LookupFunction } from "node:net";
+import { createSecureContext } from "node:tls";
 
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { type Order, ORDERS_PER_SECOND, type ShopAddress } from "./orders.js";
@@ -16,6 +17,7 @@ const LIMIT_MS = 20_000;
 const shop = JSON.parse(process.argv[2] ?? "") as ShopAddress;
 const { addresses, name, path = "/orders", perSecond = ORDERS_PER_SECOND, rootPem } = shop;
 const series = randomUUID();
+const secureContext = createSecureContext({ ca: rootPem });
 
 let count = 0;
 const ticks = setInterval(() => place(++count), 1000 / perSecond);
@@ -25,7 +27,7 @@ function place(number: number): void {
   const item = `${series}-${number}`;
   const sentAtMs = systemClock.wallMs();
   const signal = AbortSignal.timeout(LIMIT_MS);
-  const options = { method: "POST", ca: rootPem, agent: false, lookup: rotated(number), signal };
+  const options = { method: "POST", secureContext, agent: false, lookup: rotated(number), signal };
   let [outcome, answer] = ["", ""];
   request(`https://${name}${path}?item=${item}`, options)
     .on("response", (response) => {
