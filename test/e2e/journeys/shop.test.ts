@@ -1,27 +1,25 @@
-// The life of a site on three managers: the example shop with the PostgreSQL recipe, behind the
+// The life of a site on three managers: the example shop with its replicated PostgreSQL, behind the
 // router, while customers order. Each test goes on from the one before.
-import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { beforeAll, beforeEach, expect, test } from "vitest";
 
-import { SHOP_FOLDER, whyNoArchives } from "../../../deploy/demo/shop/archives.js";
-import { isWhole, LabShop, RECIPE_FOLDER } from "../../../deploy/demo/shop/lab-shop.js";
+import { whyNoArchives } from "../../../deploy/demo/shop/archives.js";
+import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
 import { loseHost } from "../../../deploy/demo/shop/lose-host.js";
-import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
-import { scratchFolder } from "../../../deploy/lab/record.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage, RESTIC } from "../../backups/restic-image.js";
-import { adviceIn } from "../../setup/advice.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { form, useFaultsLab } from "../cluster/labs.js";
+import { OrderBook } from "../../shop/order-book.js";
+import { useFaultsLab } from "../cluster/labs.js";
 import { HOSTS } from "../cluster/test-cluster.js";
 import { eventuallyPasses } from "../eventually.js";
-import { LAST_RELEASE, releaseMissing, releaseSkep, releaseSkepd } from "../release-package.js";
+import { LAST_RELEASE, releaseMissing, releaseSkep } from "../release-package.js";
+import { formOnLastRelease, restartSkepd, upgradeHosts } from "../restart-skepd.js";
 
 /** The first run on a machine makes the images, and builds the last release. */
 const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
@@ -31,62 +29,21 @@ const BROKEN_SERVER = `http.createServer(({ url }, answer) => answer.writeHead(u
 
 const obstacle = whyNoArchives() ?? condaObstacle(RESTIC) ?? releaseMissing(LAST_RELEASE);
 
-function edit(path: string, text: string | RegExp, replacement: string): void {
-  const before = readFileSync(path, "utf8");
-  expect(before).toMatch(text);
-  writeFileSync(path, before.replace(text, replacement));
-}
-
-/** A copy of the example, to which the last release has added its recipe, and a user has added a setting. */
-async function writeProject(folder: string): Promise<{ folder: string; recipe: string }> {
-  cpSync(SHOP_FOLDER, folder, { recursive: true });
-  edit(join(folder, "compose.yaml"), /^ {2}db:\n {4}x-postgres: .*$/m, "");
-  const [node, skep] = await releaseSkep(LAST_RELEASE);
-  execFileSync(node, [skep, "add", "postgres"], { cwd: folder });
-  const recipe = join(folder, "postgres");
-  edit(join(recipe, "postgresql.conf"), "timezone = 'UTC'", "timezone = 'Europe/Oslo'");
-  return { folder, recipe };
-}
-
 describeWithLab("the shop", () => {
   describeIf("that began on the last release", obstacle, () => {
     const cluster = useFaultsLab({ managers: 0 });
     const backups = new BackupClient(cluster);
-    const allOrders: Order[] = [];
     let shop: LabShop;
-    let project: Awaited<ReturnType<typeof writeProject>>;
+    let orders: OrderBook;
     let backedUp: string[];
 
     const whole = () => shop.waitUntil("all tasks of the shop", isWhole);
+    const underOrders = (change: () => Promise<unknown>) => orders.during(change);
     const storedItems = async () => (await shop.storedItems()).toSorted();
     const sql = (statement: string) =>
       shop.skep("exec", "shop_db", "psql", "-Atc", statement, "app");
     const lastOrdersVersion = () => sql("select version from orders order by id desc limit 1");
     const tasksOf = (...services: string[]) => shop.skep("service", "ps", "--quiet", ...services);
-
-    /** Expects that every acknowledged order so far is stored once. */
-    async function expectKept(orders: readonly Order[]): Promise<void> {
-      allOrders.push(...orders);
-      expect(judgeOrders(allOrders, await storedItems())).toMatchObject({ lost: [], doubled: [] });
-    }
-
-    /** @returns the outcomes of the orders that have failed */
-    async function underOrders(change: () => Promise<unknown>): Promise<string[]> {
-      const orders = await shop.withOrders(async (ended) => {
-        await change();
-        await whole();
-        const changedMs = Date.now();
-        const isLater = (order: Order) => order.sentAtMs > changedMs && isAcknowledged(order);
-        await shop.waitUntil("another order", () => ended.some(isLater));
-      });
-      await expectKept(orders);
-      return orders.filter((order) => !isAcknowledged(order)).map(({ outcome }) => outcome);
-    }
-
-    async function restartSkepd(host: string, program: { skepd?: string } = {}): Promise<void> {
-      await cluster.lab.stop(host, "skepd");
-      await cluster.lab.start(host, "skepd", program);
-    }
 
     async function withReleasedClient(command: () => Promise<unknown>): Promise<void> {
       const { program } = shop;
@@ -102,11 +59,9 @@ describeWithLab("the shop", () => {
     }
 
     beforeAll(async () => {
-      const skepd = await releaseSkepd(LAST_RELEASE);
-      await Promise.all(HOSTS.map((host) => restartSkepd(host, { skepd })));
-      await form(cluster, { managers: 3 });
-      project = await writeProject(mkdtempSync(join(scratchFolder(cluster.dir), "shop-")));
-      shop = await LabShop.prepare(cluster.lab, new AbortController().signal, project);
+      await formOnLastRelease(cluster);
+      shop = await LabShop.prepare(cluster.lab, new AbortController().signal);
+      orders = new OrderBook(shop);
       for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
     }, SET_UP_TIMEOUT_MS);
 
@@ -118,7 +73,7 @@ describeWithLab("the shop", () => {
     });
 
     test("is deployed, and backed up", { timeout: SET_UP_TIMEOUT_MS }, async () => {
-      await withReleasedClient(() => shop.deploy("VERSION=1"));
+      await shop.deploy("VERSION=1");
       expect(await underOrders(() => Promise.resolve())).toEqual([]);
       await setUpBackups();
       backedUp = await storedItems();
@@ -127,42 +82,9 @@ describeWithLab("the shop", () => {
 
     test("is upgraded host by host, without a failed order or a replaced task", async () => {
       const { running } = await whole();
-      const failed = await underOrders(async () => {
-        for (const host of HOSTS.toReversed()) {
-          await restartSkepd(host);
-          await eventuallyPasses(async () => {
-            expect(await shop.skep("swarm", "upgrade", "--check")).not.toContain("Down");
-          });
-        }
-      });
-      expect(failed).toEqual([]);
+      expect(await underOrders(() => upgradeHosts(cluster))).toEqual([]);
       expect((await whole()).running.toSorted()).toEqual(running.toSorted());
     });
-
-    test(
-      "is converted to x-postgres, and keeps its setting and every order",
-      { timeout: SET_UP_TIMEOUT_MS },
-      async () => {
-        const file = join(project.folder, "compose.yaml");
-        const plan = () => cluster.skepOn("host1").run(["deploy", "--plan", "-c", file]);
-        const advice = adviceIn((await plan()).stderr).find(({ line }) => line.startsWith("add"));
-        expect(await cluster.run("host1", ["sh", "-c", `skep ${advice!.line}`])).toContain(
-          "Replaced the copy",
-        );
-        expect(readdirSync(project.recipe)).toEqual(["compose.yaml"]);
-        expect((await plan()).stdout).toContain("in place of the project's copy");
-
-        await shop.providePackages(RECIPE_FOLDER);
-        const members = (
-          await tasksOf("--filter=desired-state=running", "shop_db", "shop_db-etcd")
-        ).split("\n");
-        await underOrders(() => shop.deploy("VERSION=1"));
-        expect(
-          (await whole()).running.filter((id) => members.some((member) => id.startsWith(member))),
-        ).toEqual([]);
-        expect(await sql("show timezone")).toBe("Europe/Oslo");
-      },
-    );
 
     test("gives no order to a version that answers 500", async () => {
       const broken = [
@@ -193,7 +115,7 @@ describeWithLab("the shop", () => {
 
     test("completes a deployment during which the leader is killed", async () => {
       // The command talks to host1, and a leader that stops hands over first.
-      if ((await cluster.leaderAmong(HOSTS)) === "host1") await restartSkepd("host1");
+      if ((await cluster.leaderAmong(HOSTS)) === "host1") await restartSkepd(cluster, "host1");
       const leader = await cluster.leaderAmong(["host2", "host3"]);
       async function killLeaderInUpdate(): Promise<void> {
         await eventuallyPasses(async () => {
@@ -210,10 +132,10 @@ describeWithLab("the shop", () => {
 
     test("takes orders without the host of its primary, and loses none", async () => {
       await cluster.detectLostHosts();
-      const { host, orders } = await loseHost(shop, HOSTS, console.log);
+      const { host, orders: sent } = await loseHost(shop, HOSTS, console.log);
       await cluster.relaxFailureDetection();
       expect((await whole()).primary).not.toBe(host);
-      await expectKept(orders);
+      await orders.expectKept(sent);
     });
 
     test("gets the orders of its backup back after a mistaken delete", async () => {
