@@ -148,6 +148,8 @@ async function awaitRecovery({ observer }: Site, hosts: readonly string[]): Prom
   await holdsWithin(
     RECOVERY_MS,
     () =>
-      observer.lookedMs > noticedMs && hosts.every((host) => observer.wholeHosts.includes(host)),
+      observer.lookedMs > noticedMs &&
+      observer.hasPrimary &&
+      hosts.every((host) => observer.wholeHosts.includes(host)),
   );
 }

@@ -30,6 +30,8 @@ export class Observer {
   wholeHosts: readonly string[] = [];
   /** The hosts with a ready task that takes orders. */
   serverHosts: readonly string[] = [];
+  /** The members of the database stay ready for some seconds without a primary. */
+  hasPrimary = false;
   /** No task on a ready host is still starting. */
   isWhole = false;
   /** When the look began that gave `wholeHosts`. */
@@ -102,6 +104,7 @@ export class Observer {
       if (Spec.Availability !== "active" || members.length < MEMBERS_PER_HOST)
         this.#noteMemberAway(names.get(ID) ?? ID, lookedMs);
     }
+    this.hasPrimary = primary !== undefined;
     this.isWhole = unready.length === 0;
     this.lookedMs = lookedMs;
     this.#noteProblems(Open);
