@@ -160,11 +160,11 @@ test("a mount that the members do not get is named", () => {
 const OF_17 = `image: "postgres:17", ${PASSWORD}`;
 
 test.each([
-  [`image: "postgres:alpine", ${PASSWORD}`, "", "image: the recipe has PostgreSQL 17"],
+  [`image: "postgres:alpine", ${PASSWORD}`, "", "image: x-postgres has PostgreSQL 17"],
   [`image: "bitnami/postgresql:16", ${PASSWORD}`, "", "lacks what bitnami/postgresql:16 adds"],
   [`image: "postgres:17"`, "", "set POSTGRES_PASSWORD"],
-  [`${OF_17}, build: .`, "", "build: the recipe has its own image"],
-  [`${OF_17}, network_mode: host`, "", "network_mode: the recipe has its own"],
+  [`${OF_17}, build: .`, "", "build: x-postgres has its own image"],
+  [`${OF_17}, network_mode: host`, "", "network_mode: x-postgres has its own"],
   [`${OF_17}, command: "postgres -c config_file=/a"`, "", "cannot start with config_file"],
   [`${OF_17}, command: "sh -c start"`, "", "cannot start with sh"],
   [`${OF_17}, command: "-p 5433"`, "", "listen on port 5432"],

@@ -129,11 +129,11 @@ function readDatabase(root: MapNode, key: string, expansion: Expansion): Databas
   const own = isOwnService(service) ? readOwnService({ key, service, model, readText }) : undefined;
   for (const added of [etcdKey(key), ...(service.image ? [checkKey(key), formerKey(key)] : [])])
     if (model.services?.get(added)?.image !== undefined)
-      throw new ComposeFileError(`the recipe needs the name ${added}: rename that service`);
+      throw new ComposeFileError(`x-postgres needs the name ${added}: rename that service`);
   const secret = `${key}_password`;
   if (own?.password && "definition" in own.password && model.secrets?.has(secret))
     throw new ComposeFileError(
-      `the recipe needs the name of the secret ${secret}: rename that secret, or name it in POSTGRES_PASSWORD_FILE`,
+      `x-postgres needs the name of the secret ${secret}: rename that secret, or name it in POSTGRES_PASSWORD_FILE`,
     );
   const options = service[POSTGRES_KEY] ?? {};
   const written = entryOf(entryOf(given, POSTGRES_KEY), "patroni");

@@ -42,13 +42,13 @@ export function serverImage(image: string): ServerImage {
   const variant = VARIANTS.find(({ repository }) => repository.test(path));
   if (variant === undefined)
     throw new ComposeFileError(
-      `the recipe takes the place of the images postgres, pgvector/pgvector and postgis/postgis, and lacks what ${image} adds: ${KEEP_SERVICE}`,
+      `x-postgres takes the place of the images postgres, pgvector/pgvector and postgis/postgis, and lacks what ${image} adds: ${KEEP_SERVICE}`,
       "image",
     );
   const major = Number(variant.tag.exec(tag)?.[1] ?? Infinity);
   if (major > MAJOR_RELEASE)
     throw new ComposeFileError(
-      `the recipe has PostgreSQL ${MAJOR_RELEASE}, which cannot load the data of a later release, as ${image} may have: choose a tag up to ${MAJOR_RELEASE} if the data allows that, or ${KEEP_SERVICE}`,
+      `x-postgres has PostgreSQL ${MAJOR_RELEASE}, which cannot load the data of a later release, as ${image} may have: choose a tag up to ${MAJOR_RELEASE} if the data allows that, or ${KEEP_SERVICE}`,
       "image",
     );
   const packages = variant.packages.map((name) => `postgresql-${MAJOR_RELEASE}-${name}`);

@@ -75,7 +75,7 @@ function checkKeys({ key, model, service }: OwnServiceInput): void {
   for (const name of ["build", "entrypoint", "network_mode"] as const)
     if (service.image !== undefined && service[name] !== undefined)
       throw new ComposeFileError(
-        `the recipe has its own image and networks: remove this key with !reset, or ${KEEP_SERVICE}`,
+        `x-postgres has its own image and networks: remove this key with !reset, or ${KEEP_SERVICE}`,
         name,
       );
   const written = (service.volumes ?? []).filter(({ read_only }) => read_only !== true);
@@ -94,7 +94,7 @@ function nameIn(input: OwnServiceInput, variable: string): string | undefined {
   const name = input.service.environment?.get(variable) || textOfFile(input, `${variable}_FILE`);
   if (name === undefined || SQL_NAME.test(name)) return name;
   throw new ComposeFileError(
-    `the recipe needs a ${variable} of up to 50 letters, digits and _ . @ -: choose another, or ${KEEP_SERVICE}`,
+    `x-postgres needs a ${variable} of up to 50 letters, digits and _ . @ -: choose another, or ${KEEP_SERVICE}`,
     "environment",
   );
 }
