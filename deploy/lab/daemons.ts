@@ -28,17 +28,6 @@ const STALE_PID_FILES = ["run/docker.pid", "run/docker/containerd/containerd.pid
 /** Reports its pid within the host's pid namespace on descriptor 3, then executes the daemon. */
 const REPORT_PID_AND_EXEC = 'echo $$ >&3; exec 3>&- "$@"';
 
-/**
- * The systemd unit gives `skepd` five times the CPU weight of other services, and so does a niceness of -7.
- * Where the kernel groups processes by session, the niceness of that group counts (sched(7)).
- */
-const WITH_WEIGHT_OF_UNIT = [
-  "sh",
-  "-c",
-  '[ ! -e /proc/self/autogroup ] || echo -7 > /proc/self/autogroup; exec nice -n -7 "$@"',
-  "sh",
-] as const;
-
 interface Daemon {
   readonly logPath: string;
   readonly socket: string;
@@ -216,7 +205,6 @@ function dockerdCommand(host: LabHost, containerParent: string): Argv {
 
 function skepdCommand(host: LabHost, program: string, taskGroup: string): Argv {
   return [
-    ...WITH_WEIGHT_OF_UNIT,
     // The group is passed as a variable, because earlier releases would refuse the flag.
     "env",
     `SKEP_TASK_CGROUP=${taskGroup}`,
