@@ -152,7 +152,9 @@ describe("a directory of the project", () => {
   test("with settings brings their edits, and not what a local run adds later", async () => {
     project.folder.write("conf/app.yml", "1");
     const compose = file({ web: ["./conf:/etc/app"] });
-    expect(await deploy(compose)).toContain("it has settings: your edits arrive");
+    expect(await deploy(compose)).toMatch(
+      /it has settings: your edits arrive.*the file .skep-settings/s,
+    );
     expect(await settings()).toEqual(["/etc/app", "/etc/app/app.yml"]);
     expect(await project.output("config ls --quiet")).toBe("");
     expect(disks.filled.get("myshop_conf")?.content).toContain("volume/.skep-settings 644");

@@ -7,6 +7,7 @@ import type { PlannedImport } from "../../../shared/docker-api/deployment.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { PlannedStandbys } from "../../../shared/docker-api/stack-plan.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { SETTINGS_LIST } from "../../../shared/model/volumes/directory-volumes.js";
 import { containsPath } from "../../../shared/model/volumes/host-directories.js";
 import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { Problems } from "../core/problems.js";
@@ -23,7 +24,8 @@ export function newVolumeLines(directories: readonly DirectoryVolume[], folder: 
     .flatMap((volume) => {
       const path = asWritten(volume, folder);
       const heading = `create volume ${volume.name} for ${path}, with the key ${volume.key}`;
-      return [heading, ...detailsOf(volume, path).map((line) => `  ${line}`)];
+      const details = [...detailsOf(volume, path), ...addedFiles(volume)];
+      return [heading, ...details.map((line) => `  ${line}`)];
     });
 }
 
@@ -69,6 +71,12 @@ function detailsOf(volume: DirectoryVolume, path: string): string[] {
       ? `later edits do not arrive: for a setting, ${SETTING_CHOICE}`
       : "later edits arrive only in the files that Git tracks",
   ];
+}
+
+/** A task that mounts a single file sees nothing else of its volume. */
+function addedFiles({ settings, shape }: DirectoryVolume): string[] {
+  if (settings.length === 0 || shape === "file") return [];
+  return [`it also gets the file ${SETTINGS_LIST}, in which Skep lists the settings`];
 }
 
 /** The managers plan without the seeded volumes, which are created outside the pool. */
