@@ -26,7 +26,7 @@ const SLOW_TESTS = "{cli,manager,node,scripts,test}/**/*.slow.test.ts";
 
 const SEED_TESTS = "test/sim/**/*.seeds.test.ts";
 
-/** The tests of simulated clusters take long, so the gate runs them in its last stage. */
+/** The tests of simulated clusters take long, so the gate runs them beside its journeys. */
 const SIMULATION_TESTS = "test/sim/**/*.test.ts";
 
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */

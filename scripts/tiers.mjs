@@ -114,7 +114,7 @@ export function gateStages() {
   return [
     [{ ...onNode(PACKAGED_NODE, projects(["unit"])), env: ANY_NODE }],
     // A database gives up a primary that gets no CPU time, so only one file at a time runs beside the journeys.
-    [projects(["journeys", "simulations"], MIXED), projects(["e2e", "seeds"])],
+    [projects(["journeys"], MIXED), projects(["e2e", "seeds", "simulations"])],
   ];
 }
 
