@@ -6,6 +6,7 @@ export const cutLink: StepKind = (choices) =>
   faultStep(choices, {
     title: "the link of HOST is cut",
     refuses: "failover",
+    hidesContainers: true,
     problem: nodeIsDown,
     async begin({ lab }, host) {
       await lab.cut(host);

@@ -27,6 +27,8 @@ export interface Fault {
   readonly refuses: "nobody" | "failover" | "some" | "all";
   /** The containers of its host go on, also when the node is down. */
   readonly keepsContainers?: true;
+  /** The containers of its host are out of reach, and still run when it ends. */
+  readonly hidesContainers?: true;
   /** By default they go on if the containers do, and are lost otherwise. */
   readonly tasks?: HostFault["tasks"];
   readonly stopsSkepd?: HostFault["stopsSkepd"];
@@ -73,7 +75,7 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
   evidence.faults.push(span);
   const wasWhole = absent.every((name) => observer.wholeHosts.includes(name));
-  const keepsPrimary = fault.keepsContainers === true && absent.includes(observer.hostOf.primary);
+  const hadPrimary = absent.includes(observer.hostOf.primary);
   const hadAllServers =
     absent.includes(host) && observer.serverHosts.every((name) => name === host);
   const hadUploads = absent.includes(observer.hostOf.uploads);
@@ -107,6 +109,9 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   if (fault.refuses === "failover")
     for (const change of [start, end]) evidence.excuse(refused, "some", withFailover(change));
   else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
+  // A primary that is back before its failover has ended must shut down first, like one that was never out of reach.
+  const isBackEarly = fault.hidesContainers === true && lengthMs < FAILOVER_MS;
+  const keepsPrimary = hadPrimary && (fault.keepsContainers === true || isBackEarly);
   if ((keepsPrimary || hadAllServers) && downMs !== undefined)
     evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + TAKEOVER_MS });
 

@@ -6,6 +6,7 @@ export const pausedHost: StepKind = (choices) =>
   faultStep(choices, {
     title: "HOST is paused",
     refuses: "some",
+    hidesContainers: true,
     problem: nodeIsDown,
     async begin({ lab }, host) {
       await lab.pause(host);
