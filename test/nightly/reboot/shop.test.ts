@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from "vitest";
 
 import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
-import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
+import { isAcknowledged, judgeOrders } from "../../../deploy/demo/shop/orders.js";
 import { formCluster } from "../../../deploy/lab/form-cluster.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { RESTIC } from "../../backups/restic-image.js";
@@ -12,13 +12,14 @@ import { RebootingHosts } from "../../e2e/rebooting-hosts.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { OrderBook } from "../../shop/order-book.js";
 
 const OLD = ["host1", "host2", "host3"];
 const LONG = { timeout: patienceMs(30 * 60_000) };
 
 let shop: LabShop;
 let hosts: RebootingHosts;
-const allOrders: Order[] = [];
+let book: OrderBook;
 
 async function underOrders(...command: string[]): Promise<void> {
   const orders = await shop.withOrders(async (ended) => {
@@ -26,11 +27,9 @@ async function underOrders(...command: string[]): Promise<void> {
     const count = ended.length;
     await shop.waitUntil("another order", () => ended.slice(count).some(isAcknowledged));
   });
-  allOrders.push(...orders);
-  const stored = await shop.storedItems();
-  const { acknowledged, failed, worstGapMs } = judgeOrders(orders, stored);
+  const { acknowledged, failed, worstGapMs } = judgeOrders(orders, await shop.storedItems());
   console.log(`${acknowledged} orders, ${failed} errors, worst gap ${Math.round(worstGapMs)} ms`);
-  expect(judgeOrders(allOrders, stored)).toMatchObject({ lost: [], doubled: [] });
+  await book.expectKept(orders);
 }
 
 describeWithLab("the shop", () => {
@@ -46,6 +45,7 @@ describeWithLab("the shop", () => {
       });
       shop = await LabShop.prepare(lab, signal);
       await shop.deploy();
+      book = new OrderBook(shop);
       hosts = await RebootingHosts.start(lab, OLD);
     }, LONG.timeout);
 
