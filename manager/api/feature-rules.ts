@@ -8,12 +8,15 @@ import type { OrchestrationFeature } from "../orchestration/orchestrator/core/or
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import type { ServiceRules } from "./core/service-rules.js";
+import type { StoredFile } from "./lookup/core/file-kind.js";
 
 export interface FeatureRules extends ServiceRules, MonitoringFeature, OrchestrationFeature {
   /** Refuses the changes of a user's transaction, which the view already has. The dry run of a deployment does not call it. */
   readonly checkWrites?: (tx: Transaction, role: ClientRole) => void;
   /** Refuses a service that a user has created or updated, also in a dry run. The view already has it. */
   readonly checkServiceChange?: CheckServiceChange;
+  /** Refuses a user's rotation of a secret or a config, before the new version is stored. */
+  readonly checkRotation?: (view: StoreView, current: StoredFile) => void;
   /** Checks and completes the feature's settings in a new spec of the cluster, before it is stored. */
   readonly acceptSettings?: (view: StoreView, spec: CompleteSwarmSpec) => AcceptedSettings;
   /** Refuses or prepares the run of a job that a user starts, before the run and its tasks are stored. */

@@ -18,13 +18,7 @@ import type { ApiContext } from "../api-context.js";
 import type { FileKind, StoredFile } from "../lookup/core/file-kind.js";
 import { findFile } from "../lookup/core/find-object.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
-import {
-  checkIsNoDeployedPassword,
-  planCleanup,
-  planNewVersion,
-  planServiceRotation,
-  usersOf,
-} from "./core/rotation.js";
+import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./core/rotation.js";
 
 export interface RotationRequest {
   readonly reference: string;
@@ -61,7 +55,7 @@ export async function rotate(
     const current = findFile(kind.kind, kind.all(tx.view), reference);
     kind.checkNotReserved(current.spec.Name);
     checkIsCurrent(kind, current);
-    checkIsNoDeployedPassword(tx.view, current);
+    for (const feature of features) feature.checkRotation?.(tx.view, current);
     // The role is checked now, because the services are updated by later commands.
     for (const service of usersOf(kind, tx.view, current.spec.Name ?? "", except).services)
       checkService(tx.view, service, client);

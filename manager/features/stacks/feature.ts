@@ -4,6 +4,7 @@ import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { stackPlanRoutes } from "./api/plan-route.js";
 import { releaseRoutes } from "./api/release-routes.js";
+import { checkIsNoDeployedPassword } from "./deployed-passwords.js";
 import { releaseEvents } from "./monitoring/core/release-events.js";
 import { findUndoneReleases } from "./monitoring/core/undone-releases.js";
 import { findUnfinishedReleases } from "./monitoring/core/unfinished-releases.js";
@@ -17,5 +18,6 @@ export const stacks: Feature = {
   ],
   events: [releaseEvents],
   loadPart: async () => (await import("./manager-part.js")).createPart,
+  checkRotation: checkIsNoDeployedPassword,
   operationKinds: { ...DEPLOYMENT_KINDS, [WATCH_KIND]: "operator" },
 };

@@ -4,16 +4,13 @@
  * interruption, the same request completes the rotation.
  */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
-import { isRecipe, PASSWORD_TARGET } from "../../../../shared/model/recipe.js";
 import { routeTexts } from "../../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { isDatabase } from "../../../orchestration/orchestrator/core/updater/awaited-database.js";
 import type { Change } from "../../../store/core/change.js";
@@ -182,27 +179,6 @@ export function planServiceRotation(
   // A rotation does not wait for a user, so it starts no canaries. If the service holds at canaries, the hold stays.
   if (canaryRevision(service) === undefined) return change;
   return withCanaries(view, service, change, planned.atMs);
-}
-
-/**
- * The application may have a copy of the password in a variable, which a rotation would not reach.
- * @throws FailedPreconditionError
- */
-export function checkIsNoDeployedPassword(view: StoreView, { id, spec }: StoredFile): void {
-  const stack = spec.Labels?.[STACK_LABEL];
-  if (stack === undefined) return;
-  const database = view
-    .services()
-    .filter(({ frame }) => isRecipe(frame))
-    .find((service) =>
-      currentTemplate(view, service).ContainerSpec?.Secrets?.some(
-        ({ File, SecretID }) => SecretID === id && File?.Name === PASSWORD_TARGET,
-      ),
-    );
-  if (database === undefined) return;
-  throw new FailedPreconditionError(
-    `the password of ${serviceName(database.frame)} comes from the files of stack ${stack}: change POSTGRES_PASSWORD or its file, and the application's copy of it, and deploy`,
-  );
 }
 
 function currentTemplate(view: StoreView, { id, revision }: Service): TaskSpec {
