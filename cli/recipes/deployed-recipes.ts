@@ -57,7 +57,8 @@ async function withMove(client: Client, comparison: Comparison): Promise<Project
   if (former === undefined) return comparison.project;
   const database = deployedService(comparison, key);
   const hasServer = database !== undefined && !isRecipe(database.Spec);
-  const project = hasServer ? comparison.project : without(comparison.project, [checkKey(key)]);
+  const isServing = hasServer && database.Spec.Mode?.Replicated?.Replicas !== 0;
+  const project = isServing ? comparison.project : without(comparison.project, [checkKey(key)]);
   const deployed = deployedService(comparison, formerKey(key));
   const hasEnded = deployed !== undefined && (await hasCompleted(client, deployed));
   if (database !== undefined && !hasServer && (deployed === undefined || hasEnded))
@@ -68,7 +69,7 @@ async function withMove(client: Client, comparison: Comparison): Promise<Project
   const lines = [
     `move the roles and databases of ${former.image ?? ""} into the three members of ${name}${hasServer ? "" : ", unless they have a database"}`,
     ...(major === MAJOR_RELEASE ? [] : [`  PostgreSQL ${major} becomes ${MAJOR_RELEASE}`]),
-    ...(hasServer
+    ...(isServing
       ? [`  ${checkKey(name)} tries the move without the rows, while ${name} still serves`]
       : []),
     `  ${name} takes no connections until all is loaded, and --timeout must allow for that time`,

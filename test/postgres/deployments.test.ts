@@ -163,7 +163,9 @@ test("after `stack rm`, the user decides between the members and a directory of 
   await shop.output("stack rm myshop");
 
   const file = compose(recipe(), { data });
-  expect((await shop.deploy(file, "--plan")).stderr).toContain("cannot tell which is newer");
+  expect((await shop.deploy(file, "--plan")).stderr).toContain(
+    "cannot tell whether it or the directory",
+  );
   await shop.deployed(compose(recipe(), { data, rest: NEW_VOLUMES }), "--plan");
   await shop.deployed(file.replace('image: "postgres:16",', ""));
   expect(servicesOf(shop)).toEqual(["sql", "sql-etcd", "web"]);
@@ -181,6 +183,38 @@ test("a password that the files have is changed there, and not by a rotation", a
   expect(status).toBe(1);
   expect(await shop.output("secret ls -q")).toBe(secrets);
   expect((await rotate("sql_archive")).status).toBe(0);
+});
+
+test("a password that the application mounts too is rotated with a warning", async () => {
+  await using shop = await startProject();
+  shop.folder.write("password.txt", "a");
+  const file = (keys: string) => `
+services:
+  web: { image: web, secrets: [password] }
+  sql: { ${keys} image: "postgres:16", volumes: ["data:/var/lib/postgresql/data"], secrets: [password],
+    environment: [POSTGRES_PASSWORD_FILE=/run/secrets/password] }
+volumes: { data: }
+secrets: { password: { file: password.txt } }`;
+  await shop.deployed(file(recipe()), "--detach");
+  const { status, stderr } = await shop.swarm.skep("secret rotate --detach myshop_password -", {
+    input: "b",
+  });
+  expect(stderr).toContain("put the new value there too");
+  expect(status).toBe(0);
+});
+
+test("a server that is scaled to 0 moves without the check, and only from its own volume", async () => {
+  await using site = await start();
+  const { shop } = site;
+  await shop.deploy(compose(recipe("", LACKING)));
+  const { Env } = (await shop.service("sql-check")).Spec.TaskTemplate!.ContainerSpec!;
+  expect(Env).toContain("DB_FORMER_SERVICE=myshop_sql");
+
+  await shop.output("service scale myshop_sql=0");
+  const data = "other:/var/lib/postgresql/data";
+  expect((await shop.deploy(compose(recipe(), { data }))).stderr).toContain("would start empty");
+  await shop.deployed(compose(recipe()));
+  expect(servicesOf(shop)).toEqual(["sql", "sql-etcd", "sql-former", "web"]);
 });
 
 test("an image that lacks an extension fails while the former server runs, and the same volumes then do", async () => {

@@ -183,7 +183,7 @@ function checkService(database: Database): object {
   return {
     build: buildOf(database),
     command: ["db-import", "--check"],
-    environment: { DB_FORMER: key },
+    environment: { DB_FORMER: key, DB_FORMER_SERVICE: `${stack}_${key}` },
     init: true,
     restart: "no",
     secrets: [{ source: passwordSecret(database), target: PASSWORD_TARGET }],

@@ -133,7 +133,7 @@ describeWithEngine("the place of a project's own PostgreSQL", (socket) => {
     test("after no check that the server's rules shut out", async () => {
       await using members = new MembersOnEngine(engine, SHOP);
       await members.onVolume(written(`${NO_CLIENTS}${DATA}`));
-      expect(await members.check()).toMatch(/pg_hba.conf.*cannot be checked.*exit 1$/s);
+      expect(await members.check()).toMatch(/pg_hba.conf.*service scale \w+_sql=0.*exit 1$/s);
     });
 
     test("by no member if the image lacks an extension", async () => {

@@ -75,10 +75,10 @@ function checkReturn(view: StoreView, after: ServiceSpec, wanted: readonly Servi
   const [first] = members;
   if (first === undefined) return;
   const formers = servicesOfMove(name, wanted);
-  const directory = formers.map(dataMount).find((mount) => mount?.Type === "bind");
+  const directory = formers.map(mountOfPgData).find((mount) => mount?.Type === "bind");
   if (directory !== undefined)
     throw new FailedPreconditionError(
-      `both ${first.name} and the directory ${directory.Source ?? ""} have data of ${name}, and Skep cannot tell which is newer. If the members have run last, remove \`image\` from the service. Otherwise give their volumes new names: see ${docsCommand("postgres-details if-the-move-fails")}`,
+      `${first.name} exists, and Skep cannot tell whether it or the directory ${directory.Source ?? ""} has the newer data of ${name}. If the members have run last, remove \`image\` from the service, and add the packages of its extensions to x-postgres. Otherwise give their volumes new names: see ${docsCommand("postgres-details if-the-move-fails")}`,
     );
   const lastWriteMs = (volumes: readonly VolumeFacts[]): number =>
     Math.max(
@@ -114,13 +114,13 @@ function leftFromEarlierMove(volume: VolumeFacts, service: string): FailedPrecon
 
 /** The volume or the directory that has the data of the official image, with the place of the data in it. */
 function dataSource(spec: ServiceSpec): string | undefined {
-  const mount = dataMount(spec);
+  const mount = mountOfPgData(spec);
   if (mount === undefined) return undefined;
   const below = dataFolder(spec).slice(mount.Target?.length);
   return [mount.Source, mount.VolumeOptions?.Subpath, below].join(":");
 }
 
-function dataMount(spec: ServiceSpec): Mount | undefined {
+function mountOfPgData(spec: ServiceSpec): Mount | undefined {
   const folder = dataFolder(spec);
   const [mount] = dataMounts(spec.TaskTemplate)
     .filter(({ Target = "" }) => isWithin(folder, Target))
