@@ -6,7 +6,7 @@ import type { Site } from "./site.js";
 import { type Stack, STACKS } from "./stacks.js";
 
 /** Each request has a handshake of its own, and three hosts share this machine's processors. */
-export const PER_SECOND = 5;
+export const PER_SECOND = 3;
 
 export async function withVisitors(site: Site, act: () => Promise<void>): Promise<void> {
   const { evidence, hosts, lab, operator } = site;
