@@ -114,19 +114,27 @@ test("the backups of a former replica end when its volume is removed", async () 
   expect(status()).toMatchObject({ HasPolicy: false, Problems: [], Snapshots: [{}] });
 });
 
-async function migrate(world: OperationWorld, stack: string): Promise<void> {
+async function migrate(
+  world: OperationWorld,
+  stack: string,
+  during?: () => Promise<unknown>,
+): Promise<void> {
   const name = `${stack}_migrate`;
   const { revision, service } = sampleService({ id: name, name, mode: { ReplicatedJob: {} } });
   const frame = { ...service.frame, Labels: { [STACK_LABEL]: stack } };
-  const task = sampleTask({ id: name, service: name, node: N1, state: "complete" });
+  const task = sampleTask({ id: name, service: name, node: N1, state: "running" });
   await world.apply(
     { kind: "create-service", service: { ...service, frame }, revision },
     { kind: "create-task", task },
   );
+  await during?.();
+  await world.pass(1);
+  const status = { ...task.status, state: "complete" } as const;
+  await world.apply({ kind: "observe-task", taskId: task.id, status });
   await world.pass(1);
 }
 
-test("a restore warns of the migrations of its stack that ran after its backup", async () => {
+test("a restore warns of the migrations of its stack that ended after its backup", async () => {
   const world = await OperationWorld.start({ a: { keep: "all" } });
   const { frame, id: serviceId, revision } = world.view.serviceByName("db")!;
   const Labels = { ...frame.Labels, [STACK_LABEL]: "shop" };
@@ -136,7 +144,7 @@ test("a restore warns of the migrations of its stack that ran after its backup",
   await world.run("backup");
   await migrate(world, "blog");
   expect(warnings()).toEqual([]);
-  await migrate(world, "shop");
+  await migrate(world, "shop", () => world.run("backup"));
   expect(warnings()).toEqual([
     expect.stringMatching(/^migration shop_migrate ran after this backup.*`skep run migrate`/),
   ]);

@@ -7,7 +7,7 @@ import type { StoreView } from "../../../../../store/core/view.js";
 import { volumeOf } from "../copies.js";
 import type { Backup } from "./moments.js";
 
-/** Skep cannot know which data a migration changes, so it names all of the stack that ran later. */
+/** Skep cannot know which data a migration changes, so it names all of the stack that ended later. */
 export function laterMigrationWarnings(view: StoreView, backups: readonly Backup[]): string[] {
   const atMs = Math.min(...backups.map(({ snapshot }) => snapshot.atMs));
   const users = backups.flatMap(({ key }) =>
@@ -20,7 +20,7 @@ export function laterMigrationWarnings(view: StoreView, backups: readonly Backup
     .filter(({ id }) =>
       view
         .tasksOfService(id)
-        .some(({ createdAtMs, status }) => status.state === "complete" && createdAtMs > atMs),
+        .some(({ status, updatedAtMs }) => status.state === "complete" && updatedAtMs > atMs),
     )
     .map((service) => {
       const name = serviceName(service.frame);
