@@ -17,6 +17,7 @@ export const CITED_TOPICS = [
   "firewall",
   "from-swarm",
   "host-details a-host-has-a-new-address",
+  "host-details slow-links-and-busy-hosts",
   "host-details managers-and-the-quorum",
   "image-details",
   "install",

@@ -126,8 +126,8 @@ describe("a backup", () => {
       world.elect();
     };
     world.ports.during("last pass", depose);
-    expect(await world.run("backup")).toBe(
-      "failed: it was interrupted 3 times by a change of leader",
+    expect(await world.run("backup")).toMatch(
+      /^failed: it was interrupted 3 times by a change of leader: .*`skep docs host-details/,
     );
     expect(world.running).toEqual(["db on n1"]);
   });

@@ -1,4 +1,5 @@
 /** The first step of an operation under each leader: it drops what the former leader left unfinished, and chooses where to run. */
+import { docsCommand } from "../../../../../shared/model/docs-command.js";
 import type { VolumeOperation } from "../../../../../shared/records/volume-operation.js";
 import { fail } from "../../../../leader/operations/core/step.js";
 import {
@@ -33,7 +34,9 @@ export function begin({ view }: VolumePlanningInput, stored: VolumeOperation): S
     return change({ operation: { ...operation, step: "interrupted" } });
   const { attempts = 0 } = operation;
   if (attempts >= ATTEMPTS_MAX)
-    fail(`it was interrupted ${ATTEMPTS_MAX} times by a change of leader`);
+    fail(
+      `it was interrupted ${ATTEMPTS_MAX} times by a change of leader: if no manager has failed, see ${docsCommand("host-details slow-links-and-busy-hosts")}`,
+    );
   const placed = asDistributed(view, operation) ?? {
     ...operation,
     nodeId: chooseNode(view, operation),
