@@ -79,15 +79,21 @@ async function soakSite(site: Site, { logs, steps, stormMs }: Soak): Promise<Ver
   return [...verdicts, ...(await judge(site, FINAL_CHECKS))];
 }
 
-/** Skep verifies a first backup by itself, and the storm does not wait for that. */
+/**
+ * A backup from the time of the deployment may lack the shop's tables, so it does not count.
+ * Skep verifies a first backup by itself, and the storm does not wait for that.
+ */
 async function takeFirstBackup({ managers, operator }: Site, stack: Stack): Promise<void> {
   const { volume, volumeKey: id } = stack;
-  const hasBackup = async (): Promise<boolean> =>
-    (await managers.read("GET /skep/v1/volumes/:id", { id })).LastBackup !== undefined;
-  if (await hasBackup()) return;
-  // The command is refused if the scheduled backup has just begun.
-  await operator.run({ words: ["backup", "run", "--detach", volume] });
-  if (!(await holdsWithin(STUCK_MS, hasBackup))) throw new Error(`${volume} has got no backup`);
+  const deployedMs = Date.now();
+  const hasBackup = await holdsWithin(STUCK_MS, async () => {
+    const { LastBackup, Running } = await managers.read("GET /skep/v1/volumes/:id", { id });
+    if (LastBackup !== undefined && Date.parse(LastBackup.Time) > deployedMs) return true;
+    // The command is refused if the scheduled backup has just begun.
+    if (Running === undefined) await operator.run({ words: ["backup", "run", "--detach", volume] });
+    return false;
+  });
+  if (!hasBackup) throw new Error(`${volume} has got no backup`);
 }
 
 async function judge(site: Site, checks: readonly Check[]): Promise<Verdict[]> {

@@ -1,6 +1,8 @@
 # What the soak adds to the example shop.
 services:
   web:
+    # Each health check of Docker starts runc, on processors that three hosts share. The uploads keep theirs.
+    healthcheck: { disable: true }
     x-watch: 1m
     deploy:
       labels:

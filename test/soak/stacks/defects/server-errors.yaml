@@ -1,10 +1,10 @@
-# The server passes its health check, and fails every other request.
+# The server listens, and fails every request.
 services:
   web:
     command:
       - node
       - --eval
       - >-
-        http.createServer(({ url }, answer) => answer.writeHead(url === "/health" ? 200 : 500).end()).listen(3000)
+        http.createServer((request, answer) => answer.writeHead(500).end()).listen(3000)
     stop_signal: SIGKILL
     x-ready: { deadline: 10s }
