@@ -57,6 +57,7 @@ async function withMove(client: Client, comparison: Comparison): Promise<Project
   if (former === undefined) return comparison.project;
   const database = deployedService(comparison, key);
   const hasServer = database !== undefined && !isRecipe(database.Spec);
+  // A user skips the check of the move by scaling the server to 0.
   const isServing = hasServer && database.Spec.Mode?.Replicated?.Replicas !== 0;
   const project = isServing ? comparison.project : without(comparison.project, [checkKey(key)]);
   const deployed = deployedService(comparison, formerKey(key));
