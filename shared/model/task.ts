@@ -85,6 +85,16 @@ export function nonZeroExit(exitCode: number): string {
   return `task: non-zero exit (${exitCode})`;
 }
 
+/**
+ * Whether the task's end says nothing about its revision, because its host has rebooted or has a full disk.
+ * An image that does not fit onto the disk may be too large, so that failure counts against the revision.
+ */
+export function isHostFailure({ endedUnobserved, error = "" }: TaskStatus): boolean {
+  const hadFullDisk =
+    error.includes("no space left on device") && !error.startsWith("No such image");
+  return endedUnobserved === true || hadFullDisk;
+}
+
 export interface TaskStatus {
   readonly state: ObservedState;
   /** Wall clock of the observing host; for display, never compared. */

@@ -54,6 +54,26 @@ test.each([
   expect((stdout + stderr).split(cause)).toHaveLength(2);
 });
 
+test.each([
+  ["starting container failed: write hostconfig.json: no space left on device", 0, "web:2"],
+  ["No such image: web:2 (write layer.tar: no space left on device)", 1, "web:1"],
+])("after a first task with '%s', the deployment exits with %i", async (error, code, image) => {
+  await shop.deployed(web("web:1"));
+  let hasFailed = false;
+  shop.swarm.api.store.watch(({ events }) => {
+    for (const event of events) {
+      if (hasFailed || event.type !== "task" || event.after?.status.state !== "running") continue;
+      const { id, revision } = shop.state.serviceByName("myshop_web")!;
+      if (event.after.serviceId !== id || event.after.revision !== revision) continue;
+      hasFailed = true;
+      void shop.swarm.hosts.end(event.after.id, 128, { error });
+    }
+  });
+  const { status, stderr } = await shop.deploy(web("web:2"), "--watch");
+  expect([hasFailed, status], stderr).toEqual([true, code]);
+  expect(await shop.image()).toBe(image);
+});
+
 test("the notification of an undo names the service whose update has failed", async () => {
   const { api, clock } = shop.swarm;
   const notifications: unknown[] = [];

@@ -5,7 +5,7 @@
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
+import { isHostFailure, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { type CheckContext, newestBySlot, slotName } from "./check-context.js";
 
@@ -85,13 +85,13 @@ export class UpdateTracker {
     });
   }
 
-  /** The restart of a task that ended unobserved counts instead of it, also after a move to another node. */
+  /** The restart of a task that failed with its host counts instead of it, also after a move to another node. */
   onRestartCreated(restart: Task, service: Service): void {
     const first = this.of(service).firsts.get(slotName(restart));
     if (first === undefined) return;
     const { restartsAtMs, status } = first.task;
     const hasMoved = restartsAtMs !== undefined && !SELF_ENDED.includes(status.state);
-    if (!status.endedUnobserved && !hasMoved) return;
+    if (!isHostFailure(status) && !hasMoved) return;
     this.of(service).firsts.set(slotName(restart), {
       ...first,
       task: restart,

@@ -4,7 +4,7 @@ import { matchesNode, parseConstraints } from "../../../../../shared/model/const
 import type { Node } from "../../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
-import { isPlaced, isReady, type Task } from "../../../../../shared/model/task.js";
+import { isHostFailure, isPlaced, isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import { groupBySlot, type Slot } from "../../../../orchestration/orchestrator/core/slot.js";
 import { isUpdateInProgress } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
@@ -92,8 +92,8 @@ function isCutOff(view: StoreView, task: Task): boolean {
 /** Lists the tasks of the present revision that have crashed, were rejected or are not ready, on a host that worked. */
 export function failedTasks(view: StoreView, service: Service): Task[] {
   return currentTasks(view, service).filter((task) => {
-    const { endedUnobserved, notReady, state } = task.status;
-    if (state === "failed" || state === "rejected") return endedUnobserved !== true;
+    const { notReady, state } = task.status;
+    if (state === "failed" || state === "rejected") return !isHostFailure(task.status);
     return notReady !== undefined && shouldRun(task.desired) && !isAbsent(nodeOf(view, task));
   });
 }

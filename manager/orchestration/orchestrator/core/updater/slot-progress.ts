@@ -5,7 +5,7 @@
  */
 import { repairTimeMs } from "../../../../../shared/model/readiness.js";
 import type { Service } from "../../../../../shared/model/service.js";
-import { isReady, type Task } from "../../../../../shared/model/task.js";
+import { isHostFailure, isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import { hasRunOnce } from "../runs-once.js";
 import type { PlanTime, ServiceContext } from "../service-context.js";
@@ -72,25 +72,25 @@ function isSettledTask(task: Task): boolean {
 function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
   const made = (task: Task): boolean => isMadeByUpdate(task, service);
   const task = slot.active.findLast(made) ?? slot.past.findLast(made);
-  return task?.status.endedUnobserved ? (secondTryOf(task, slot) ?? task) : task;
+  return task && isHostFailure(task.status) ? (secondTryOf(task, slot) ?? task) : task;
 }
 
 /**
- * A reboot of the host or a restart of its engine says nothing about the revision, so the update
- * judges the task's restart instead.
+ * A reboot of the host, a restart of its engine or its full disk says nothing about the revision, so
+ * the update judges the task's restart instead.
  */
 function secondTryOf(task: Task, { active, past }: Slot): Task | undefined {
   const restarts = [...past, ...active].filter(
     ({ revision, version }) => revision === task.revision && version >= task.version,
   );
   const ended = restarts.find(
-    (restart) => hasEndedByItself(restart) && !restart.status.endedUnobserved,
+    (restart) => hasEndedByItself(restart) && !isHostFailure(restart.status),
   );
   return ended ?? restarts.at(-1);
 }
 
 function awaitsSecondTry(task: Task, context: ServiceContext): boolean {
-  if (!task.status.endedUnobserved || !shouldRun(task.desired)) return false;
+  if (!isHostFailure(task.status) || !shouldRun(task.desired)) return false;
   return context.decideRestart(task, context.time.atMs).kind !== "finish";
 }
 
