@@ -161,12 +161,36 @@ test("a task that starts after a recovery on the former copy is cut off", async 
   expect(await passesFor(5_000)).toEqual([false]);
 });
 
-test("a copy that is current without a lease has no fence and no renewer", async () => {
+test("a copy that is current without a lease has no fence, and a host without copies has no renewer", async () => {
   const { clock, gates, host, process, start } = await setUp(FIRST);
   await start();
   host.setPool(poolWith(PRIMARY));
   await clock.advance(0);
-  expect([gates.isGated(MAC), process.renewer, clock.pending]).toEqual([false, undefined, 0]);
+  expect(gates.isGated(MAC)).toBe(false);
+  host.setPool(RECOVERED);
+  await clock.advance(0);
+  expect([process.renewer, clock.pending]).toEqual([undefined, 0]);
+});
+
+test("the renewer of a standby runs before its takeover, and writes nothing until then", async () => {
+  const { clock, gates, host, process } = await setUp();
+  host.setPool(RECOVERED);
+  await clock.advance(0);
+  const received = poolWith("lost" as NodeId, { ...FIRST, standbyId: PRIMARY });
+  host.setPool({ ...received, currentCopies: [] });
+  await clock.advance(0);
+  const { renewer } = process;
+  expect(renewer).toBeDefined();
+  let writes = 0;
+  gates.onChange = () => writes++;
+  await clock.advance(10_000);
+  expect(writes).toBe(0);
+
+  for (const lease of [undefined, SECOND]) {
+    host.setPool(poolWith(PRIMARY, lease));
+    await clock.advance(0);
+  }
+  expect(process.renewer).toBe(renewer);
 });
 
 test.each([

@@ -241,7 +241,7 @@ export class HostFence implements Fence {
       const input = this.#input(pool.current);
       const planned = planFence(before, input);
       await this.#store(planned);
-      if (isEmpty(planned)) {
+      if (isEmpty(planned) && !this.#mayGetLease(pool.current)) {
         await renewer.remove(signal);
         return;
       }
@@ -254,6 +254,12 @@ export class HostFence implements Fence {
       if (this.#knowsAllTasks()) await this.#store(withLeasesInForce(planned, now));
     }, signal);
     return undefined;
+  }
+
+  /** The renewer is started in advance, because a takeover would wait for that. On a busy host, it takes seconds. */
+  #mayGetLease({ currentCopies, replications }: PoolAssignments): boolean {
+    const isAssigned = replications.length > 0 || currentCopies.length > 0;
+    return isAssigned && this.#unavailableReason === undefined;
   }
 
   #input(pool: PoolAssignments): FenceInput {

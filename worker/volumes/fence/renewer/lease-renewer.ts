@@ -114,8 +114,9 @@ export class LeaseRenewer {
 
   async #beginRound(signal: AbortSignal): Promise<void> {
     if (this.#plan === undefined) return;
-    const { leases, managers } = this.#plan;
+    const { leases, managers, tasks } = this.#plan;
     this.#asked = new Set(leases.map(({ id }) => id));
+    if (leases.length === 0 && tasks.length === 0) return;
     this.#logEnds(leases);
     const ticket = (this.#lastTicket = this.#ticketOfNow());
     if (!(await this.#tryWrite(ticket))) return;
