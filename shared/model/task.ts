@@ -85,14 +85,14 @@ export function nonZeroExit(exitCode: number): string {
   return `task: non-zero exit (${exitCode})`;
 }
 
-/**
- * Whether the task's end says nothing about its revision, because its host has rebooted or has a full disk.
- * An image that does not fit onto the disk may be too large, so that failure counts against the revision.
- */
-export function isHostFailure({ endedUnobserved, error = "" }: TaskStatus): boolean {
-  const hadFullDisk =
-    error.includes("no space left on device") && !error.startsWith("No such image");
-  return endedUnobserved === true || hadFullDisk;
+/** Whether the task's end says nothing about its revision, because its host has rebooted or has a full disk. */
+export function isHostFailure(status: TaskStatus): boolean {
+  return status.endedUnobserved === true || hadFullDisk(status);
+}
+
+/** An image that does not fit onto the disk may be too large, so that failure counts against the revision. */
+export function hadFullDisk({ error = "" }: TaskStatus): boolean {
+  return error.includes("no space left on device") && !error.startsWith("No such image");
 }
 
 export interface TaskStatus {

@@ -54,24 +54,51 @@ test.each([
   expect((stdout + stderr).split(cause)).toHaveLength(2);
 });
 
-test.each([
-  ["starting container failed: write hostconfig.json: no space left on device", 0, "web:2"],
-  ["No such image: web:2 (write layer.tar: no space left on device)", 1, "web:1"],
-])("after a first task with '%s', the deployment exits with %i", async (error, code, image) => {
-  await shop.deployed(web("web:1"));
-  let hasFailed = false;
-  shop.swarm.api.store.watch(({ events }) => {
-    for (const event of events) {
-      if (hasFailed || event.type !== "task" || event.after?.status.state !== "running") continue;
-      const { id, revision } = shop.state.serviceByName("myshop_web")!;
-      if (event.after.serviceId !== id || event.after.revision !== revision) continue;
-      hasFailed = true;
-      void shop.swarm.hosts.end(event.after.id, 128, { error });
-    }
-  });
-  const { status, stderr } = await shop.deploy(web("web:2"), "--watch");
-  expect([hasFailed, status], stderr).toEqual([true, code]);
-  expect(await shop.image()).toBe(image);
+describe("a full disk", () => {
+  const NO_SPACE = "starting container failed: write hostconfig.json: no space left on device";
+
+  /** @returns the ids of the tasks that have failed so far */
+  function failStarts(times: number, error: string, state: "failed" | "rejected"): string[] {
+    const failed: string[] = [];
+    shop.swarm.api.store.watch(({ events }) => {
+      for (const event of events) {
+        if (event.type !== "task" || event.after?.status.state !== "running") continue;
+        const { id, revision, serviceId } = event.after;
+        const { Image } = shop.state.revision(serviceId, revision)?.template.ContainerSpec ?? {};
+        if (failed.length >= times || !Image?.startsWith("web:2")) continue;
+        failed.push(id);
+        void shop.swarm.hosts.end(id, 128, { error, state });
+      }
+    });
+    return failed;
+  }
+
+  test.each([
+    [NO_SPACE, "failed", 0, "web:2"],
+    [NO_SPACE, "rejected", 0, "web:2"],
+    ["No such image: web:2 (write layer.tar: no space left on device)", "rejected", 1, "web:1"],
+  ] as const)(
+    "after one start with '%s' (%s), the deployment exits with %i",
+    async (error, state, code, image) => {
+      await shop.deployed(web("web:1"));
+      const failed = failStarts(1, error, state);
+      const { status, stderr } = await shop.deploy(web("web:2"), "--watch");
+      expect([failed.length, status], stderr).toEqual([1, code]);
+      expect(await shop.image()).toBe(image);
+    },
+  );
+
+  test.each(["stop-first", "start-first"])(
+    "that lasts fails a %s deployment without an undo, and is named",
+    async (order) => {
+      const keys = `deploy: { update_config: { order: ${order} } }`;
+      await shop.deployed(web("web:1", keys));
+      failStarts(Infinity, NO_SPACE, "failed");
+      const { status, stderr } = await shop.deploy(web("web:2", keys), "--timeout 1m");
+      expect(stderr).toMatch(/Nothing was undone, because the disk of host \w+ is too full/);
+      expect([status, await shop.image()]).toEqual([1, "web:2"]);
+    },
+  );
 });
 
 test("the notification of an undo names the service whose update has failed", async () => {

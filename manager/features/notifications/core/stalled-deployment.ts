@@ -12,7 +12,7 @@ import {
   type Service,
   serviceName,
 } from "../../../../shared/model/service.js";
-import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isHostFailure, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
   latestTask,
@@ -74,8 +74,7 @@ function isUnplaceable(task: Task): boolean {
 
 function keepsFailing(task: Task, service: Service, view: StoreView, wallMs: number): boolean {
   if (task.status.state !== "failed" && task.status.state !== "rejected") return false;
-  // The reboot of a host is no failure of a deployment.
-  if (task.status.endedUnobserved === true) return false;
+  if (isHostFailure(task.status)) return false;
   const agoMs = wallMs - task.updatedAtMs;
   if (agoMs > CHECKED_FOR_MS) return false;
   const key = slotKey(task);

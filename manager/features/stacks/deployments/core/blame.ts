@@ -26,6 +26,7 @@ import {
   canServe,
   disturbingHost,
   failedTasks,
+  fullHost,
   interruptingHost,
 } from "./lost-hosts.js";
 import type { StagedService } from "./stage.js";
@@ -38,6 +39,8 @@ interface Excuse {
   readonly reason: string;
   /** The services after whose return the failed service is tried again. Undefined if that cannot help. */
   readonly awaits?: readonly Service[];
+  /** It completes "deploy again once". By default, a host has to be back. */
+  readonly remedy?: string;
 }
 
 /** Plans the step after services of a rollout have failed, or have not converged in time. */
@@ -79,7 +82,7 @@ function planExcused(
   if (excuses.length === 0) return failWith(failure);
   const reason = [...new Set(excuses.map((excuse) => excuse.reason))].join("; ");
   if (excuses.some(({ awaits }) => awaits === undefined) || isOverdue(input))
-    return failAndAdvise(failure, reason);
+    return failAndAdvise(failure, reason, excuses[0]?.remedy);
   const awaited = excuses
     .flatMap(({ awaits = [] }) => awaits)
     .map(({ frame }) => serviceName(frame));
@@ -144,6 +147,12 @@ function excuseOf(input: StageInput, service: Service): Excuse | undefined {
   const interrupting = interruptingHost(view, service);
   if (interrupting !== undefined)
     return { reason: `${describeLoss(interrupting)}, and ${consequence}` };
+  const full = fullHost(view, service);
+  if (full !== undefined)
+    return {
+      reason: `the disk of host ${nodeHostname(full)} is too full to start ${name}`,
+      remedy: "the disk has room",
+    };
   const awaited = awaitedHost(view, service);
   if (awaited === undefined) return undefined;
   return {
@@ -226,10 +235,14 @@ function isOverdue(input: StageInput): boolean {
   return waitedMs(input) >= input.state.timeoutMs;
 }
 
-function failAndAdvise(failure: DeploymentFailure, reason: string): DeploymentStep {
+function failAndAdvise(
+  failure: DeploymentFailure,
+  reason: string,
+  remedy = "the host is back",
+): DeploymentStep {
   return failWith({
     ...failure,
-    reasonToKeep: `${reason}. To finish the release, deploy again once the host is back`,
+    reasonToKeep: `${reason}. To finish the release, deploy again once ${remedy}`,
   });
 }
 

@@ -4,7 +4,13 @@ import { matchesNode, parseConstraints } from "../../../../../shared/model/const
 import type { Node } from "../../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
-import { isHostFailure, isPlaced, isReady, type Task } from "../../../../../shared/model/task.js";
+import {
+  hadFullDisk,
+  isHostFailure,
+  isPlaced,
+  isReady,
+  type Task,
+} from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import { groupBySlot, type Slot } from "../../../../orchestration/orchestrator/core/slot.js";
 import { isUpdateInProgress } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
@@ -78,6 +84,17 @@ export function interruptingHost(view: StoreView, service: Service): Node | unde
     .filter(({ active }) => active.length === 0)
     .map(({ past }) => past.at(-1))
     .find((task) => task !== undefined && isCutOff(view, task));
+  return last && nodeOf(view, last);
+}
+
+/** Finds a host whose full disk has kept the last try of a slot from starting. */
+export function fullHost(view: StoreView, service: Service): Node | undefined {
+  const last = groupBySlot(currentTasks(view, service))
+    .filter(({ active }) => !active.some(isReady))
+    .map(({ active, past }) =>
+      [...past, ...active].findLast(({ status }) => isTerminal(status.state)),
+    )
+    .find((task) => task !== undefined && hadFullDisk(task.status));
   return last && nodeOf(view, last);
 }
 

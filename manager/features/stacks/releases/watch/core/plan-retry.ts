@@ -5,7 +5,7 @@
  */
 import { HOUR_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import type { Release } from "../../../../../../shared/docker-api/release.js";
-import { isReady, type Task } from "../../../../../../shared/model/task.js";
+import { isHostFailure, isReady, type Task } from "../../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { OperationFacts } from "../../../../../../shared/records/operation.js";
 import type { RetryState, Symptom } from "../../../../../../shared/records/watch.js";
@@ -90,7 +90,7 @@ function failsToo(input: WatchInput, undo: Release, symptom: Symptom): boolean {
     const startedAtMs = Date.parse(undo.StartedAt);
     return tasksOf(view, symptom.service).some(
       ({ createdAtMs, status }) =>
-        createdAtMs >= startedAtMs && status.state === "failed" && status.endedUnobserved !== true,
+        createdAtMs >= startedAtMs && status.state === "failed" && !isHostFailure(status),
     );
   }
   const { address } = symptom;
