@@ -19,6 +19,9 @@ export const RECIPE_LABELS = {
 /** Marks the services that only a move needs. They write to no volume. The value is the full name of the database's service. */
 export const FORMER_LABEL = "skep.recipe.former-of";
 
+/** Marks the secret that Skep has made from `POSTGRES_PASSWORD`. */
+export const FROM_VARIABLE_LABEL = "skep.recipe.from-variable";
+
 /** The members find the password of the application's user in this file. */
 export const PASSWORD_TARGET = "db_password";
 

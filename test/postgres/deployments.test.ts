@@ -79,6 +79,17 @@ async function endFormer({ state, swarm }: ReleasedProject): Promise<void> {
   for (const { id } of former ? state.tasksOfService(former.id) : []) await swarm.hosts.end(id, 0);
 }
 
+function crashMembers(shop: ReleasedProject): void {
+  shop.swarm.api.store.watch(({ events }) => {
+    for (const event of events) {
+      if (event.type !== "task" || event.after?.status.state !== "running") continue;
+      const { id, revision, serviceId } = event.after;
+      const { Hostname } = shop.state.revision(serviceId, revision)?.template.ContainerSpec ?? {};
+      if (Hostname === "db-{{.Task.Slot}}") void shop.swarm.hosts.end(id, 1);
+    }
+  });
+}
+
 function servicesOf({ state }: ReleasedProject): string[] {
   return state
     .services()
@@ -174,7 +185,10 @@ test("after `stack rm`, the user decides between the members and a directory of 
 test("a password that the files have is changed there, and not by a rotation", async () => {
   await using site = await start();
   const { shop } = site;
-  await shop.deployed(compose(recipe()));
+  // The application still has the password in a variable.
+  const worker = "services:\n  worker: { image: web, secrets: [sql_password] }";
+  const deployed = await shop.deployed(compose(recipe()).replace("services:", worker));
+  expect(deployed.stderr).not.toContain("is ignored");
   const rotate = (name: string) =>
     shop.swarm.skep(`secret rotate --detach myshop_${name} -`, { input: "b" });
   const secrets = await shop.output("secret ls -q");
@@ -215,6 +229,19 @@ test("a server that is scaled to 0 moves without the check, and only from its ow
   expect((await shop.deploy(compose(recipe(), { data }))).stderr).toContain("would start empty");
   await shop.deployed(compose(recipe()));
   expect(servicesOf(shop)).toEqual(["sql", "sql-etcd", "sql-former", "web"]);
+});
+
+test("the undo of a failed move also starts a server that the user has scaled to 0", async () => {
+  await using site = await start();
+  const { shop } = site;
+  await shop.output("service scale myshop_sql=0");
+  crashMembers(shop);
+  const { status, stderr } = await shop.deploy(compose(recipe("", "member")));
+  expect(status, stderr).toBe(1);
+  expect(await shop.taskIds("sql")).toHaveLength(1);
+  expect((await shop.service("sql")).Spec.TaskTemplate?.ContainerSpec?.Image).toContain(
+    "postgres:16",
+  );
 });
 
 test("an image that lacks an extension fails while the former server runs, and the same volumes then do", async () => {
@@ -264,15 +291,7 @@ test("the directory of a Compose project is sent to the host that serves it to t
 test("a move that fails is undone, and the former server returns to its volume", async () => {
   await using site = await start();
   const { shop } = site;
-
-  shop.swarm.api.store.watch(({ events }) => {
-    for (const event of events) {
-      if (event.type !== "task" || event.after?.status.state !== "running") continue;
-      const { id, revision, serviceId } = event.after;
-      const { Hostname } = shop.state.revision(serviceId, revision)?.template.ContainerSpec ?? {};
-      if (Hostname === "db-{{.Task.Slot}}") void shop.swarm.hosts.end(id, 1);
-    }
-  });
+  crashMembers(shop);
   const { status, stderr } = await shop.deploy(compose(recipe("", "member")));
   expect(status, stderr).toBe(1);
   expect(site.events).toContain("end sql");

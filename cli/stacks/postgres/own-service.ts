@@ -1,6 +1,7 @@
 /** Reads what a service that was written for the official image says about its database. */
 import { posix } from "node:path";
 
+import { FROM_VARIABLE_LABEL } from "../../../shared/model/recipe.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import { SQL_NAME } from "../schema/postgres.js";
@@ -10,7 +11,12 @@ import { KEEP_SERVICE, serverImage } from "./images.js";
 /** The secret of the project that has the password, or the definition of a new secret. */
 export type Password =
   | { readonly source: string }
-  | { readonly definition: { readonly content: string } | { readonly file: string } };
+  | { readonly definition: SecretOfVariable | { readonly file: string } };
+
+interface SecretOfVariable {
+  readonly content: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
 
 export interface OwnService {
   readonly user: string;
@@ -116,7 +122,8 @@ function passwordOf(input: OwnServiceInput): Password | undefined {
   const content = input.service.environment?.get("POSTGRES_PASSWORD");
   if (!content) return fileIn(input, "POSTGRES_PASSWORD_FILE");
   const target = SECRET_PLACEHOLDER.exec(content)?.[1];
-  return (target && secretAt(input.service, target)) || { definition: { content } };
+  const definition = { content, labels: { [FROM_VARIABLE_LABEL]: "true" } };
+  return (target && secretAt(input.service, target)) || { definition };
 }
 
 /** Finds what is mounted at the path that the variable has. */

@@ -4,7 +4,7 @@ import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { stackPlanRoutes } from "./api/plan-route.js";
 import { releaseRoutes } from "./api/release-routes.js";
-import { checkIsNoDeployedPassword } from "./deployed-passwords.js";
+import { checkIsNoDeployedPassword } from "./core/deployed-passwords.js";
 import { releaseEvents } from "./monitoring/core/release-events.js";
 import { findUndoneReleases } from "./monitoring/core/undone-releases.js";
 import { findUnfinishedReleases } from "./monitoring/core/unfinished-releases.js";

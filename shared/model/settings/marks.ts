@@ -43,7 +43,7 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
     "skep.network",
     "skep.network.encrypted",
   ],
-  secret: FILE_MARKS,
+  secret: [...FILE_MARKS, "skep.recipe.from-variable"],
   service: [
     "skep.backup",
     "skep.default-order",
