@@ -7,7 +7,9 @@ import { DatabaseError, Pool } from "pg";
 /** A host without power refuses nothing, so only a time limit ends an attempt to reach it. */
 const CONNECT_LIMIT_MS = 1_000;
 const RETRY_FOR_MS = 15_000;
-const RETRY_AFTER_MS = 200;
+/** The pause doubles, because each attempt logs in anew, and that load would delay the promotion of the next primary. */
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 1_600;
 /** SQLSTATE of a broken connection, of a server that starts or stops, and of a former primary. */
 const FAILOVER_CODES = /^(08|57P|25006)/;
 
@@ -26,13 +28,13 @@ pool.on("error", (error) => console.error(`database: ${error.message}`));
  */
 export async function query(text, { values, limitMs } = {}) {
   const deadline = performance.now() + RETRY_FOR_MS;
-  for (;;) {
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs *= 2) {
     try {
       return await pool.query({ text, values, query_timeout: limitMs });
     } catch (error) {
       const isFinal = error instanceof DatabaseError && !FAILOVER_CODES.test(error.code);
       if (isFinal || performance.now() > deadline) throw error;
-      await sleep(RETRY_AFTER_MS);
+      await sleep(Math.min(pauseMs, LONGEST_PAUSE_MS));
     }
   }
 }
