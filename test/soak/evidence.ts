@@ -1,7 +1,7 @@
 /** What a soak has seen from outside. Steps and observers add to it, and the checks judge it. */
 import type { Order } from "../../deploy/demo/shop/orders.js";
 import type { StandbyStatus } from "../../shared/docker-api/volume.js";
-import { FAILOVER_MS } from "./limits.js";
+import { FAILOVER_MS, STUCK_MS } from "./limits.js";
 
 export const TRAFFIC = ["orders", "uploads", "notes"] as const;
 export type Traffic = (typeof TRAFFIC)[number];
@@ -133,6 +133,13 @@ export class Evidence {
 
   excuse(traffic: readonly Traffic[], extent: Excuse["extent"], span: Span): void {
     this.excuses.push(...traffic.map((kind) => ({ traffic: kind, extent, ...span })));
+  }
+
+  /** Work may wait for a host, and one rolling reboot can meet all faults of a storm. */
+  untilStuckMs(startedMs: number, nowMs = Date.now()): number {
+    return this.faults
+      .reduce((rest, fault) => without(rest, fault), [{ fromMs: startedMs, untilMs: nowMs }])
+      .reduce((leftMs, { fromMs, untilMs }) => leftMs - (untilMs - fromMs), STUCK_MS);
   }
 
   hadHostFaultSince(fromMs: number): boolean {

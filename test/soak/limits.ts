@@ -9,7 +9,7 @@ export const NOTICE_MS = patienceMs(MINUTE_MS);
 /** Its goal from the first failure of a release that was ready until its undo (`bench release`). */
 export const UNDO_MS = patienceMs(MINUTE_MS);
 /**
- * From a node being down until orders succeed again, if nothing is ready to take over. Skep has no goal for this.
+ * From a node being down, or its disk being full, until orders succeed again, if nothing is ready to take over. Skep has no goal for this.
  * A primary that still runs gets 5 s and a clean shutdown, and an application without another replica has to start.
  */
 export const TAKEOVER_MS = patienceMs(15 * SECOND_MS);
@@ -23,5 +23,5 @@ export const SWITCH_MS = patienceMs(5 * SECOND_MS);
 export const MAX_AGE_MS = MINUTE_MS;
 /** From the return of a host until what had to wait for it serves again. Skep has no goal for this. */
 export const RECOVERY_MS = patienceMs(45 * SECOND_MS);
-/** A command, an operation or an answer of the managers that takes longer is stuck. */
+/** A command, an operation or an answer of the managers that takes longer is stuck. The time of faults does not count. */
 export const STUCK_MS = patienceMs(5 * MINUTE_MS);

@@ -8,10 +8,12 @@ const KINDS = ["services", "secrets", "configs", "networks"] as const;
 
 /**
  * All that a host's kernel and engine have for containers, except images, volumes and the engine's
- * own rules, some of which stay from its first container on.
+ * own rules, some of which stay from its first container on. An engine that was killed while it removed
+ * a container lists that without a name until its next restart, and nobody can remove it.
  */
 const HOST_INVENTORY = `
-  docker ps --all --format 'container {{.Names}}'; docker network ls --format 'network {{.Name}}'
+  docker ps --all --format '{{if .Names}}container {{.Names}}{{end}}'
+  docker network ls --format 'network {{.Name}}'
   ls /dev/shm /sys/class/net; ip rule; ip -4 route show table all | sed 's/ linkdown//'; ip netns
   nft --stateless list ruleset | sed -n '/^table .* skep/,/^}/{p;d}; /skep/Ip'
 `;

@@ -1,7 +1,6 @@
 /** Runs a command of the operator, and compares its exit status with what has happened. */
 import type { CommandResult } from "../../setup/command-line.js";
 import { overlap } from "../evidence.js";
-import { STUCK_MS } from "../limits.js";
 import { type Command, lineOf } from "../site/operator.js";
 import { holdsWithin, type Site } from "../site/site.js";
 import { clockOf } from "../timeline.js";
@@ -78,9 +77,9 @@ export function isBusy({ stderr }: CommandResult): boolean {
  * A watch only observes, so it does not count. Neither does what a schedule begins meanwhile:
  * slow backups of several volumes can overlap without end, although each of them ends.
  */
-export function operationsEnd({ managers }: Site, fromMs: number): Promise<boolean> {
+export function operationsEnd({ evidence, managers }: Site, fromMs: number): Promise<boolean> {
   const waitsFromMs = Date.now();
-  return holdsWithin(fromMs + STUCK_MS - waitsFromMs, async () =>
+  return holdsWithin(evidence.untilStuckMs(fromMs), async () =>
     (await managers.read("GET /skep/v1/operations")).every(
       ({ By, Kind, StartedAt }) =>
         Kind === "watch" || (By.User === "schedule" && Date.parse(StartedAt) > waitsFromMs),

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { Evidence } from "../evidence.js";
-import { FAILOVER_MS, RECOVERY_MS } from "../limits.js";
+import { FAILOVER_MS, RECOVERY_MS, STUCK_MS } from "../limits.js";
 import { unnoticedFaults } from "./lasting-faults.js";
 import { writersSideBySide } from "./one-writer.js";
 import { lossesIn } from "./stored-data.js";
@@ -116,4 +116,11 @@ test("a lasting fault must have been a problem, except during planned work", () 
   ]);
   evidence.absences.push({ cause: "operator", host: "host1", ...span });
   expect(unnoticedFaults(evidence)).toEqual([]);
+});
+
+test("the time of a fault does not count until a command is stuck", () => {
+  const evidence = new Evidence();
+  evidence.faults.push({ hosts: ["host1"], fromMs: 0, untilMs: 3_000 });
+  evidence.faults.push({ hosts: ["host2"], fromMs: 4_000, untilMs: Infinity });
+  expect(evidence.untilStuckMs(2_000, 9_000)).toBe(STUCK_MS - 1_000);
 });

@@ -29,6 +29,8 @@ export interface Fault {
   readonly keepsContainers?: true;
   /** The containers of its host are out of reach, and still run when it ends. */
   readonly hidesContainers?: true;
+  /** A primary on its host still runs, cannot write, and hands over by itself. */
+  readonly stopsWrites?: true;
   /** By default they go on if the containers do, and are lost otherwise. */
   readonly tasks?: HostFault["tasks"];
   readonly stopsSkepd?: HostFault["stopsSkepd"];
@@ -114,6 +116,8 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   const keepsPrimary = hadPrimary && (fault.keepsContainers === true || isBackEarly);
   if ((keepsPrimary || hadAllServers) && downMs !== undefined)
     evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + TAKEOVER_MS });
+  if (hadPrimary && fault.stopsWrites === true)
+    evidence.excuse(["orders"], "all", { ...start, untilMs: start.untilMs + TAKEOVER_MS });
 
   if (!isTolerated) {
     if (hadUploads || absent.includes(observer.hostOf.uploads))

@@ -16,6 +16,7 @@ export const fullDisk: StepKind = (choices) =>
   faultStep(choices, {
     title: "the disk of HOST is full",
     refuses: "some",
+    stopsWrites: true,
     // The file of a pool is allocated in full.
     tasks: "go on",
     problem: (host) => `node.disk ${host}`,

@@ -54,10 +54,16 @@ export class Operator {
     running.endInput();
     const killsAfterMs = isQuiet ? undefined : this.#killsAfterMs;
     if (!isQuiet) this.#killsAfterMs = undefined;
-    const timer = setTimeout(() => {
+    let timer = setTimeout(() => killIfDue(), killsAfterMs ?? STUCK_MS);
+    const killIfDue = (): void => {
+      const leftMs = killsAfterMs === undefined ? this.#evidence.untilStuckMs(startedMs) : 0;
+      if (leftMs > 0) {
+        timer = setTimeout(killIfDue, leftMs);
+        return;
+      }
       if (killsAfterMs === undefined) this.#evidence.wrongResults.push(`\`${line}\` was stuck`);
       running.kill("SIGKILL");
-    }, killsAfterMs ?? STUCK_MS);
+    };
     const unlisten = onAbort(this.#signal, () => running.kill("SIGKILL"));
     const result = await running.finished.finally(() => {
       clearTimeout(timer);
