@@ -16,9 +16,15 @@ export type WatchedService = Static<typeof WatchedService>;
 const WatchedHosts = Type.Object({
   /** The ids of the nodes that are not ready, or are drained. */
   absent: TextList,
-  /** The last host that left or returned, and when the services had their tasks again. */
+  /** The ids of the nodes whose disk is full. */
+  full: Type.Optional(TextList),
+  /** The last host that entered or left one of these lists, and when the services had their tasks again. */
   change: Type.Optional(
-    Type.Object({ hostname: Text, recoveredAtMs: Type.Optional(Type.Number()) }),
+    Type.Object({
+      hostname: Text,
+      isOfDisk: Type.Optional(Flag),
+      recoveredAtMs: Type.Optional(Type.Number()),
+    }),
   ),
 });
 export type WatchedHosts = Static<typeof WatchedHosts>;

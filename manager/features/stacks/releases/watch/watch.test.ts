@@ -1,6 +1,7 @@
 /** The watch of a release, with the real orchestrator in simulated time. */
 import { describe, expect, test } from "vitest";
 
+import { report } from "../../../../../test/scenarios/stopped-volume.js";
 import { WatchWorld } from "../../../../../test/scenarios/watch-world.js";
 import { requestCancellation } from "../../../../leader/operations/operation-records.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
@@ -20,6 +21,12 @@ async function outage(shop: WatchWorld, ...commands: readonly string[]): Promise
   shop.visit("web.test", 100);
   await shop.run(...commands);
   shop.visit("web.test", 0);
+}
+
+/** Fills the disk of the host that runs web, or gives it room again. */
+async function setDisk(shop: WatchWorld, state: "full" | "free"): Promise<void> {
+  const Disk = state === "full" ? { Full: "the disk is full" } : {};
+  await report(shop.world, shop.world.taskAt("web.1").nodeId!, { Disk });
 }
 
 describe("a release fails", () => {
@@ -84,6 +91,24 @@ describe("a release fails", () => {
     expect(shop.watch.State).toBe("failed");
   });
 
+  test("if its errors outlast a full disk", async () => {
+    const shop = await released("update web image=v2");
+    await setDisk(shop, "full");
+    await outage(shop, "wait 1m");
+    await setDisk(shop, "free");
+    await outage(shop, "wait 1m");
+    expect(shop.watch.State).toBe("failed");
+  });
+
+  test("beside a disk that was full before it", async () => {
+    const shop = await WatchWorld.start();
+    await report(shop.world, "n3", { Disk: { Full: "the disk is full" } });
+    await shop.run("wait 1s");
+    await shop.deploy("update web image=v2");
+    await outage(shop, "wait 1m");
+    expect(shop.watch.State).toBe("failed");
+  });
+
   test("under a leader that was elected just before the end", async () => {
     const shop = await released("update web image=v2 watch=1m");
     await shop.run("wait 30s");
@@ -123,6 +148,14 @@ test.each<[string, Steps]>([
   ["the errors of a single client", async (shop) => shop.visit("web.test", 90, 1)],
   ["a lost host that is noticed late", (shop) => outage(shop, "wait 28s", "down n1", "wait 5s")],
   [
+    "a disk that is full for a while",
+    async (shop) => {
+      await setDisk(shop, "full");
+      await outage(shop, "wait 45s");
+      await setDisk(shop, "free");
+    },
+  ],
+  [
     "a dependency that is not ready",
     (shop) => outage(shop, "close-port db.1", "wait 45s", "open-port db.1", "wait 10s"),
   ],
@@ -150,6 +183,13 @@ test.each<[string, Steps]>([
 
 test.each<[string, Steps]>([
   ["host n3 was unavailable", (shop) => outage(shop, "down n3", "wait 2m")],
+  [
+    "the disk of host n3 was full",
+    async (shop) => {
+      await report(shop.world, "n3", { Disk: { Full: "the disk is full" } });
+      await outage(shop, "wait 2m");
+    },
+  ],
   [
     "worker, which the release did not change, was failing",
     async (shop) => {

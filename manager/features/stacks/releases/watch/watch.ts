@@ -38,7 +38,7 @@ import type { Transaction } from "../../../../store/store-access.js";
 import { stackContent } from "../core/stack-content.js";
 import { changeRelease } from "../release-records.js";
 import { baselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
-import { absentNodes } from "./core/disturbances.js";
+import { disturbingHosts } from "./core/disturbances.js";
 import { planRetry, type RetryWrites, type RunningRetry } from "./core/plan-retry.js";
 import {
   type ExplainedFailure,
@@ -95,11 +95,11 @@ export function beginWatch(tx: Transaction, { by, id, release: key, undoes }: Ne
       earlier.operation.ID,
       withoutVerdict(earlier.watch, `release ${release.Number} has replaced it`),
     );
-  // A host that was lost during the deployment is left out, so that the planner takes it for a new loss.
-  const absent = absentNodes(view)
-    .filter((node) => node.updatedAtMs < Date.parse(release.StartedAt))
-    .map((node) => node.id);
-  const watch = { number: release.Number, undoes, services, hosts: { absent }, ...startOf(tx) };
+  // A host that has changed during the deployment is left out, so that the planner takes it for a new disturbance.
+  const hosts = disturbingHosts(
+    view.nodes().filter((node) => node.updatedAtMs < Date.parse(release.StartedAt)),
+  );
+  const watch = { number: release.Number, undoes, services, hosts, ...startOf(tx) };
   beginOperation(tx, { id, kind: WATCH_KIND, subject: release.Stack, by, watch });
   return true;
 }

@@ -32,44 +32,57 @@ export const RECOVERY_MS = 15 * SECOND_MS;
 const CREATED_WITHIN_MS = 5 * SECOND_MS;
 const REPLACEMENTS: readonly string[] = ["move", "restore", "revert"];
 
-export function absentNodes(view: StoreView): Node[] {
-  return view
-    .nodes()
-    .filter((node) => node.status.state !== "ready" || nodeAvailability(node) === "drain");
+/** Lists those of the nodes on which even a good release may fail. */
+export function disturbingHosts(nodes: readonly Node[]): { absent: string[]; full: string[] } {
+  const idsOf = (matches: (node: Node) => boolean): string[] =>
+    nodes.filter(matches).map(({ id }) => id);
+  return {
+    absent: idsOf((node) => node.status.state !== "ready" || nodeAvailability(node) === "drain"),
+    full: idsOf((node) => node.description?.Disk?.Full !== undefined),
+  };
 }
 
 /**
- * Records which hosts are absent, and when the services have recovered from the last change. Any host counts,
- * because even a host without a task of the stack may have a router.
+ * Records which hosts are absent or have a full disk, and when the services have recovered from the last change.
+ * Any host counts, because even a host without a task of the stack may have a router.
  * @returns undefined if the stored hosts are up to date
  */
-export function planAbsentHosts(
+export function planWatchedHosts(
   view: StoreView,
   stored: WatchedHosts,
   related: readonly Service[],
   atMs: number,
 ): WatchedHosts | undefined {
-  const absent: string[] = absentNodes(view).map(({ id }) => id);
-  const changed =
-    absent.find((id) => !stored.absent.includes(id)) ??
-    stored.absent.find((id) => !absent.includes(id));
+  const hosts = disturbingHosts(view.nodes());
+  const leftOrReturned = firstDifference(hosts.absent, stored.absent);
+  const changed = leftOrReturned ?? firstDifference(hosts.full, stored.full ?? []);
   if (changed !== undefined) {
     const node = view.node(changed as NodeId);
-    return { absent, change: { hostname: node === undefined ? changed : nodeHostname(node) } };
+    const hostname = node === undefined ? changed : nodeHostname(node);
+    return { ...hosts, change: { hostname, isOfDisk: leftOrReturned === undefined } };
   }
   if (stored.change === undefined || stored.change.recoveredAtMs !== undefined) return undefined;
-  const hasHost = (task: Task): boolean => isPlaced(task) && !absent.includes(task.nodeId ?? "");
+  const disturbing = [...hosts.absent, ...hosts.full];
+  const hasHost = (task: Task): boolean =>
+    isPlaced(task) && !disturbing.includes(task.nodeId ?? "");
   const hasRecovered = related.every(
     (service) => !isUnavailable(view, service) && activeTasks(view, service).every(hasHost),
   );
-  return hasRecovered ? { absent, change: { ...stored.change, recoveredAtMs: atMs } } : undefined;
+  return hasRecovered ? { ...hosts, change: { ...stored.change, recoveredAtMs: atMs } } : undefined;
+}
+
+function firstDifference(a: readonly string[], b: readonly string[]): string | undefined {
+  return a.find((id) => !b.includes(id)) ?? b.find((id) => !a.includes(id));
 }
 
 export function hostDisturbance({ change }: WatchedHosts): Disturbance | undefined {
   if (change === undefined) return undefined;
   return {
     endedAtMs: change.recoveredAtMs ?? Infinity,
-    reason: `host ${change.hostname} was unavailable`,
+    reason:
+      change.isOfDisk === true
+        ? `the disk of host ${change.hostname} was full`
+        : `host ${change.hostname} was unavailable`,
   };
 }
 

@@ -23,7 +23,7 @@ import { findRecord } from "../../../../../store/records/core/read-records.js";
 import { releaseRecords } from "../../../../../store/records/core/read-releases.js";
 import type { CountedPeriod } from "../../../../routes/traffic/core/counted-periods.js";
 import { stackContent } from "../../core/stack-content.js";
-import { planAbsentHosts } from "./disturbances.js";
+import { planWatchedHosts } from "./disturbances.js";
 import { type Judgement, judgeServices } from "./judge-services.js";
 import { relatedServices } from "./watched-services.js";
 
@@ -76,7 +76,7 @@ export function planWatch(input: WatchInput, facts: RunningWatch): WatchStep {
   const { release } = newest;
   if (release.Number !== watch.number) return stop(`release ${release.Number} has replaced it`);
   const related = relatedServices(view, stack);
-  const hosts = planAbsentHosts(view, watch.hosts, related, input.atMs);
+  const hosts = planWatchedHosts(view, watch.hosts, related, input.atMs);
   if (hosts !== undefined) return { kind: "change", write: "hosts", hosts };
   // The watch waits for a running deployment, which may turn out to change nothing.
   if (findRecord(view, "deployment", stack) !== undefined) return WAIT;
