@@ -36,6 +36,10 @@ const HostFault = Type.Object({
 });
 export type HostFault = Static<typeof HostFault>;
 
+/** A host that was down during a deployment. The time is on the wall clock. */
+const HostLoss = Type.Object({ nodeId: Text, atMs: Type.Number() });
+export type HostLoss = Static<typeof HostLoss>;
+
 export const DeploymentState = Type.Object({
   timeoutMs: Type.Number(),
   undo: UndoPolicy,
@@ -48,6 +52,8 @@ export const DeploymentState = Type.Object({
   deployed: Type.Array(DeployedService),
   failure: Type.Optional(DeploymentFailure),
   hostFault: Type.Optional(HostFault),
+  /** The last loss of each host. A task may fail, or its failure may become known, only after the host's return. */
+  hostLosses: Type.Optional(Type.Array(HostLoss)),
   /** When a stage was last tried again, on the wall clock. Earlier faults excuse no further failure. */
   retriedAtMs: Type.Optional(Type.Number()),
   /** The names of services whose specs are written, and whose new tasks do not start yet. */

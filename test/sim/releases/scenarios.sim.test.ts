@@ -65,6 +65,16 @@ async function restartEngine({ engine }: SimWorker, forMs: number): Promise<void
   engine.reconnect();
 }
 
+/** The managers learn of the migration's crash only after its host is back. */
+async function crashWhileSilent(host: SimWorker): Promise<void> {
+  const [task] = runningTasks(world.context, MIGRATION);
+  host.process!.stop();
+  await world.advance(1_000);
+  host.engine.end(task!.id, 1);
+  await world.advance(15_000);
+  host.process!.resume();
+}
+
 function messageOf(id: string): string | undefined {
   return world.ended.find(({ ID }) => ID === id)?.Message;
 }
@@ -99,6 +109,7 @@ test.each<[string, (host: SimWorker) => Promise<unknown>]>([
   ["its host reboots", (host) => reboot(host, 20_000)],
   ["its host is lost for longer than the timeout", (host) => reboot(host, 150_000)],
   ["its engine restarts", (host) => restartEngine(host, 2_000)],
+  ["it crashes while its host is down", crashWhileSilent],
   [
     "its database's engine restarts",
     async () => restartEngine(await hostOfTask(DATABASE, 1), 4_000),
@@ -116,6 +127,20 @@ test.each<[string, (host: SimWorker) => Promise<unknown>]>([
   expect(view.tasksOfService(view.serviceByName(MIGRATION)!.id)).toHaveLength(1);
   await world.advance(20_000);
   await world.deployWithoutFaults(version);
+});
+
+test("a migration is not blamed if it gives up only after its database's host is back", async () => {
+  const id = world.clients.deploy({ ...SECOND_VERSION, migratesOnce: true, migratesSlowly: true });
+  const host = await hostOfTask(MIGRATION, 2);
+  const { name, nodeId, process } = await hostOfTask(DATABASE, 1);
+  expect(nodeId).not.toBe(host.nodeId);
+  process!.stop();
+  await world.advance(15_000);
+  process!.resume();
+  await world.advance(10_000);
+  host.engine.end(runningTasks(world.context, MIGRATION)[0]!.id, 1);
+  expect(await resultOf(id)).toBe("failed");
+  expect(messageOf(id)).toContain(`Nothing was undone, because host ${name} or its engine`);
 });
 
 test("a release stays if the host of its database's volume is lost for longer than the timeout", async () => {

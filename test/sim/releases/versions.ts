@@ -52,6 +52,8 @@ export interface Version {
   readonly isWorkerGlobal: boolean;
   /** The migration has `restart: "no"`. */
   readonly migratesOnce?: boolean;
+  /** The migration takes a minute. */
+  readonly migratesSlowly?: boolean;
   /** By default, the migration has `tag`. */
   readonly migrationTag?: number;
   /** With this tag, the stack has a service without `restart` that ends with 0. */
@@ -73,6 +75,7 @@ const IMAGES: Readonly<Record<string, (random: Random) => Partial<ContainerBehav
   db: (random) => ({ healthy: { afterMs: random.below(3_000) }, stopMs: random.below(3_000) }),
   "db-missing": () => ({ image: "missing" }),
   migrate: (random) => ({ endsAfterMs: 2_000 + random.below(10_000) }),
+  "migrate-slowly": () => ({ endsAfterMs: 60_000 }),
   "migrate-fails": (random) => ({ endsAfterMs: random.below(3_000), exitCode: 1 }),
   setup: (random) => ({ endsAfterMs: random.below(4_000) }),
   web: (random) => ({ unready: [{ fromMs: 0, untilMs: random.below(2_000) }] }),
@@ -186,7 +189,8 @@ function setupOf(version: Version): WantedService[] {
 }
 
 function specOf(version: Version, role: Role, container: ContainerSpec = {}): ServiceSpec {
-  const image = version.defect?.startsWith(role) === true ? version.defect : role;
+  const usual = role === "migrate" && version.migratesSlowly === true ? "migrate-slowly" : role;
+  const image = version.defect?.startsWith(role) === true ? version.defect : usual;
   const ownTag = role === "migrate" ? version.migrationTag : undefined;
   const tag = role === "db" ? version.databaseTag : (ownTag ?? version.tag);
   return {

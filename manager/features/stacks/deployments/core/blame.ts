@@ -27,6 +27,7 @@ import {
   disturbingHost,
   failedTasks,
   fullHost,
+  hostLostUnder,
   interruptingHost,
 } from "./lost-hosts.js";
 import type { StagedService } from "./stage.js";
@@ -135,11 +136,9 @@ function excuseOf(input: StageInput, service: Service): Excuse | undefined {
     ? `${name} may have run in part`
     : `${name} is not restarted`;
   if (hasFailedByItself(input, service)) {
-    const excuse = lostDependency(
-      input,
-      dependenciesOf(input, service),
-      deployedAtMs(input, service),
-    );
+    const excuse =
+      lostDependency(input, dependenciesOf(input, service), deployedAtMs(input, service)) ??
+      lostOwnHost(input, service);
     const policy = view.revision(service.id, service.revision)?.template.RestartPolicy ?? {};
     if (excuse === undefined || !neverRestarts(policy)) return excuse;
     return { reason: `${excuse.reason}, and ${consequence}` };
@@ -175,7 +174,7 @@ function lostDependency(
 ): Excuse | undefined {
   for (const dependency of dependencies) {
     const fromMs = Math.max(sinceMs, state.retriedAtMs ?? 0);
-    const host = disturbingHost(view, dependency, fromMs);
+    const host = disturbingHost(view, dependency, state.hostLosses ?? [], fromMs);
     const name = shortName(operation.Subject, serviceName(dependency.frame));
     if (host !== undefined)
       return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
@@ -194,6 +193,17 @@ function lostDependency(
       };
   }
   return undefined;
+}
+
+/** A task on a host that is cut off fails for lack of a network, and reports that when the host is back. */
+function lostOwnHost({ state, view }: StageInput, service: Service): Excuse | undefined {
+  const { hostLosses = [], retriedAtMs = 0 } = state;
+  const hosts = failedTasks(view, service)
+    .filter(({ updatedAtMs }) => updatedAtMs >= retriedAtMs)
+    .map((task) => hostLostUnder(view, task, hostLosses, retriedAtMs));
+  const [host] = hosts;
+  if (host === undefined || hosts.includes(undefined)) return undefined;
+  return { reason: describeLoss(host), awaits: [] };
 }
 
 function mayYetBeExcused(input: StageInput, service: Service): boolean {

@@ -1,7 +1,7 @@
 /** Finds what the loss of a host, or a restart of its engine, has done to a service. Times are on the wall clock. */
 import type { RollbackPlan } from "../../../../../shared/docker-api/release.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
-import type { Node } from "../../../../../shared/model/node.js";
+import { isDown, type Node } from "../../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import {
@@ -12,6 +12,7 @@ import {
   type Task,
 } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
+import type { HostLoss } from "../../../../../shared/records/deployment.js";
 import { groupBySlot, type Slot } from "../../../../orchestration/orchestrator/core/slot.js";
 import { isUpdateInProgress } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -20,16 +21,54 @@ import type { StoreView } from "../../../../store/core/view.js";
 export function disturbingHost(
   view: StoreView,
   service: Service,
+  losses: readonly HostLoss[],
   sinceMs: number,
 ): Node | undefined {
   for (const task of view.tasksOfService(service.id)) {
     const node = nodeOf(view, task);
     if (node === undefined) continue;
+    if (hostLostUnder(view, task, losses, sinceMs) !== undefined) return node;
     if (task.status.endedUnobserved === true && task.updatedAtMs >= sinceMs) return node;
     if (!isTerminal(task.status.state) && isAbsent(node) && node.updatedAtMs >= sinceMs)
       return node;
   }
   return canServe(view, service) ? undefined : awaitedHost(view, service);
+}
+
+/** Adds the hosts that have gone down since the given time. @returns undefined if the stored losses are complete */
+export function withNewLosses(
+  view: StoreView,
+  stored: readonly HostLoss[],
+  sinceMs: number,
+): HostLoss[] | undefined {
+  const added = view
+    .nodes()
+    .filter((node) => isDown(node) && node.updatedAtMs >= sinceMs)
+    .filter((node) => !stored.some((loss) => isLossOf(loss, node.id, node.updatedAtMs)))
+    .map(({ id, updatedAtMs }) => ({ nodeId: id, atMs: updatedAtMs }));
+  if (added.length === 0) return undefined;
+  return [
+    ...stored.filter((loss) => !added.some(({ nodeId }) => nodeId === loss.nodeId)),
+    ...added,
+  ];
+}
+
+/** Finds the host of the task, if that was lost after the given time while it had the task. It may be back by now. */
+export function hostLostUnder(
+  view: StoreView,
+  task: Task,
+  losses: readonly HostLoss[],
+  sinceMs: number,
+): Node | undefined {
+  const fromMs = Math.max(sinceMs, task.createdAtMs);
+  const loss = losses.find((each) => isLossOf(each, task.nodeId, fromMs));
+  if (loss === undefined) return undefined;
+  const hadEnded = isTerminal(task.status.state) && task.updatedAtMs < loss.atMs;
+  return hadEnded ? undefined : nodeOf(view, task);
+}
+
+function isLossOf(loss: HostLoss, nodeId: string | undefined, sinceMs: number): boolean {
+  return loss.nodeId === nodeId && loss.atMs >= sinceMs;
 }
 
 /** Whether the service has a ready task on a host that is present. The last report of an absent host may be outdated. */

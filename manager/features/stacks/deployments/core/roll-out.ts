@@ -21,11 +21,12 @@ import {
   waitedMs,
 } from "./deployment-step.js";
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
+import { withNewLosses } from "./lost-hosts.js";
 import { failedOutages } from "./outages.js";
 import { changedServices, type Stage, type StagedService } from "./stage.js";
 
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
-  const { operation, plan, seen, state } = input;
+  const { operation, plan, seen, state, view } = input;
   if (plan.isDetached) {
     const service = services[state.deployed.length];
     return service === undefined ? nextStage(input) : deploy(input, service);
@@ -33,6 +34,8 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
   const begun = planNext(input, step.next);
   if (begun !== undefined) return begun;
+  const hostLosses = withNewLosses(view, state.hostLosses ?? [], Date.parse(operation.StartedAt));
+  if (hostLosses !== undefined) return { kind: "change", state: { hostLosses } };
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
   if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
