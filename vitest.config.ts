@@ -76,8 +76,6 @@ export default defineConfig({
       SKEP_TEST_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"] ?? "",
       SKEP_TEST_SLOWDOWN: String(slowdown()),
     },
-    // Without the cache, each project and each run compiles most of the sources again.
-    experimental: { fsModuleCache: true },
     // No retries: a flaky test has found a bug.
     retry: 0,
     // A forgotten `.only` would disable all other tests.

@@ -22,6 +22,10 @@ import { manualPaths } from "./manual-files.mjs";
 
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
+/** @type {{ readonly engines: { readonly node: string } }} */
+const MANIFEST = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+export const NODE_MAJOR_MIN = Number(MANIFEST.engines.node.replace(">=", ""));
+
 /** The folders that `tsconfig.build.json` compiles into `dist/`. */
 const BUILT_FOLDERS = [
   "shared",
@@ -45,6 +49,7 @@ const BUILD_INPUTS = [
   "scripts/bundle.mjs",
   "scripts/bundled-libraries.mjs",
   "scripts/manual-files.mjs",
+  "scripts/native-code.mjs",
   "deploy/config/skepd.yaml",
   "worker/volumes/mounts/merge-settings.sh",
   "worker/volumes/pool/pool.sh",
@@ -95,6 +100,10 @@ export function exitOnSetupError(setUp) {
  * @throws SetupError with the output of npm if it fails
  */
 export function ensureInstalled(folder = ".") {
+  if (Number.parseInt(process.versions.node) < NODE_MAJOR_MIN)
+    throw new SetupError(
+      `Skep needs Node.js ${NODE_MAJOR_MIN} or later, but ${process.execPath} is ${process.version}.`,
+    );
   const installed = installedState(folder);
   if (installed === "complete") return;
   log("setting up: installing packages…");
@@ -124,7 +133,7 @@ export function ensureBuilt() {
   for (const path of orphans) rmSync(path, { force: true });
   rmSync(STAMP, { force: true });
   ensureProtoTypes();
-  const tsc = join(ROOT, "node_modules", "typescript-native", "bin", "tsc");
+  const tsc = join(ROOT, "node_modules", "typescript", "bin", "tsc");
   run(process.execPath, [tsc, "-p", "tsconfig.build.json"], "the sources do not compile");
   run(process.execPath, [join("scripts", "bundle.mjs")], "the programs cannot be bundled");
   writeFileSync(STAMP, wanted);

@@ -7,15 +7,17 @@
  * URL run.
  */
 import { chmodSync, cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 
 import { build } from "rolldown";
 
 import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
-import { ROOT } from "./bootstrap.mjs";
+import { NODE_MAJOR_MIN, ROOT } from "./bootstrap.mjs";
 import { buildDashboard } from "./build-dashboard.mjs";
 import { BundledLibraries } from "./bundled-libraries.mjs";
 import { readManualFiles } from "./manual-files.mjs";
+import { copyNativeCode, isNativePackage, loaderOf } from "./native-code.mjs";
 
 const OUTPUT = join(ROOT, "dist", "bundle");
 
@@ -34,8 +36,16 @@ const PORT_PROBE = join("cli", "cluster", "port-probe-main.ts");
 /** `skepd` passes them to its helper containers. */
 const HELPER_SCRIPTS = ["worker/volumes/mounts/merge-settings.sh", "worker/volumes/pool/pool.sh"];
 
-/** koffi looks for its native code in a folder of its name beside that of the chunks. */
-const NATIVE_PLATFORMS = ["linux_x64", "linux_arm64", "linux_armhf", "musl_x64", "musl_arm64"];
+/** npm only warns of a Node.js that is too old, and its first error would not name the cause. */
+const REFUSE_OLD_NODE = `if (parseInt(process.versions.node) < ${NODE_MAJOR_MIN}) {
+  console.error("Skep needs Node.js ${NODE_MAJOR_MIN} or later, but " + process.execPath + " is " + process.version + ".");
+  process.exit(1);
+}`;
+
+const KOFFI = createRequire(import.meta.url).resolve("koffi");
+
+/** ws and ssh2 do without these native addons. */
+const OPTIONAL_ADDON = /^(bufferutil|utf-8-validate|cpu-features)$|\/sshcrypto\.node$/;
 
 /** @type {import("rolldown").Plugin} */
 const EMBED_PROTOCOL = {
@@ -59,10 +69,7 @@ if (existsSync(join(ROOT, "dashboard")))
 writeFileSync(join(OUTPUT, "LICENSES.txt"), libraries.licenses());
 writeFileSync(join(OUTPUT, "sbom.cdx.json"), libraries.billOfMaterials());
 writeFileSync(join(OUTPUT, "manual.json"), JSON.stringify(readManualFiles(ROOT)));
-for (const platform of NATIVE_PLATFORMS) {
-  const path = join("koffi", platform, "koffi.node");
-  cpSync(join(ROOT, "node_modules", "koffi", "build", path), join(OUTPUT, path));
-}
+copyNativeCode(join(OUTPUT, "koffi"));
 // The compiler's output needs the script too, for the programs that run without the bundle.
 for (const folder of [OUTPUT, join(ROOT, "dist")])
   for (const script of HELPER_SCRIPTS) cpSync(join(ROOT, script), join(folder, script));
@@ -82,18 +89,20 @@ async function bundle(programs, checks = {}) {
       programs.map((path) => [path.replace(AWS_FOLDER, "aws").replace(/\.ts$/, ""), path]),
     ),
     platform: "node",
-    transform: { target: "node20" }, // which lacks `using`
+    // A Node.js that cannot parse `using` would not get as far as the check of its version.
+    transform: { target: "node20" },
     // Of ES modules, only the parts that are used are bundled.
-    // The other entry of koffi leaves its native code out.
-    resolve: { mainFields: ["module", "main"], alias: { koffi: "koffi/indirect.js" } },
-    // Optional native addons of ws and ssh2, which do without them.
-    external: ["bufferutil", "utf-8-validate", "cpu-features", /\/sshcrypto\.node$/],
+    // The ES module of koffi loads its native code in a way that no bundler sees.
+    resolve: { mainFields: ["module", "main"], alias: { koffi: KOFFI } },
+    external: (specifier) => OPTIONAL_ADDON.test(specifier) || isNativePackage(specifier),
     plugins: [EMBED_PROTOCOL, libraries.collector()],
     checks,
     output: {
       dir: OUTPUT,
       format: "cjs", // as most of the libraries are, some of which use `__dirname`
       dynamicImportInCjs: false,
+      paths: (id) => (isNativePackage(id) ? `../koffi/${loaderOf(id)}` : id),
+      intro: ({ isEntry }) => (isEntry ? REFUSE_OLD_NODE : ""),
       minify: false,
       keepNames: true,
       // As deep as the programs, because paths of other files are relative to the chunk. With the hash, a

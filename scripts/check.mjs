@@ -21,14 +21,14 @@ const VITEST = ["vitest/vitest.mjs", "run"];
 /** @type {readonly Step[]} slowest first */
 const STEPS = [
   { name: "lint", command: ["oxlint/bin/oxlint", "."] },
-  { name: "types", command: ["typescript-native/bin/tsc", "-p", "tsconfig.json"] },
+  { name: "types", command: ["typescript/bin/tsc", "-p", "tsconfig.json"] },
   {
     name: "pure-core",
-    command: ["typescript-native/bin/tsc", "-p", "tsconfig.core.json", "--listFiles"],
+    command: ["typescript/bin/tsc", "-p", "tsconfig.core.json", "--listFiles"],
     validate: nodeTypesAmong,
   },
-  { name: "dashboard-types", command: ["typescript-native/bin/tsc", "-p", "dashboard"] },
-  { name: "aws-types", command: ["typescript-native/bin/tsc", "-p", CDK_FOLDER] },
+  { name: "dashboard-types", command: ["typescript/bin/tsc", "-p", "dashboard"] },
+  { name: "aws-types", command: ["typescript/bin/tsc", "-p", CDK_FOLDER] },
   { name: "aws-template", command: [...VITEST, "--project", "aws-cdk"] },
   { name: "dead-code", command: ["knip/bin/knip.js"] },
   { name: "tidy", command: [...VITEST, "--project", "tidy"] },

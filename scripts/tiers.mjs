@@ -37,7 +37,7 @@ export const LONG_SUBJECTS = {
     "packages",
     "slow",
   ],
-  nightly: ["backups", "routes", "mutants", "upgrades", "seeds", "engines", "lts"],
+  nightly: ["backups", "routes", "mutants", "upgrades", "seeds", "engines"],
 };
 
 /**
@@ -89,17 +89,8 @@ export const BENCHMARKS = [
   "writes",
 ];
 
-/** The oldest Node.js that `package.json` allows. */
-const OLDEST_NODE = "20.19";
-/** The line of Node.js that packages carry. */
-const PACKAGED_NODE = "24";
-/** The newest line of Node.js with long-term support. */
-const NEWEST_NODE = "26";
-
 /** Two engines in each laboratory: this machine's and the newest. */
 const MIXED = { SKEP_TEST_HOSTS: "mixed" };
-/** Without micromamba, the tests run on this Node.js instead of being skipped. */
-const ANY_NODE = { SKEP_TEST_ANY_NODE: "true" };
 const RELEASE = { SKEP_TEST_TIER: "release" };
 
 const SOURCE_FOLDERS = ["cli", "deploy", "manager", "node", "scripts", "shared", "test", "worker"];
@@ -112,7 +103,7 @@ export function mainRuns() {
 /** @returns {TestRun[][]} what the gate adds to `npm test`; the runs of a stage run at the same time */
 export function gateStages() {
   return [
-    [{ ...onNode(PACKAGED_NODE, projects(["unit"])), env: ANY_NODE }],
+    [projects(["unit"])],
     // A database gives up a primary that gets no CPU time, so only one file at a time runs beside the journeys.
     [projects(["journeys"], MIXED), projects(["e2e", "seeds", "simulations"])],
   ];
@@ -150,11 +141,6 @@ function furtherReleaseRuns() {
 function furtherNightlyRuns() {
   const emulated = { ...RELEASE, SKEP_TEST_KERNEL: "emulated" };
   const fromOldRelease = { ...RELEASE, SKEP_TEST_UPGRADE_FROM: "df63b63" };
-  const onOtherNodes = [
-    onNode(OLDEST_NODE, projects(["quick", "main-job", "unit"])),
-    onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])),
-    onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "simulations"])),
-  ];
   return [
     ...NIGHTLY_SOAK_SEEDS.map(soak),
     { subjects: ["seeds"], ...projects(["seeds"], RELEASE) },
@@ -162,7 +148,6 @@ function furtherNightlyRuns() {
     { subjects: ["fuzz"], ...script("fuzz") },
     { subjects: ["mutants"], ...script("mutate") },
     { subjects: ["engines"], ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
-    ...onOtherNodes.map((run) => ({ subjects: ["lts"], ...run })),
     { subjects: ["upgrades"], ...vitest("from 0.2.0", ["set-up/cluster-upgrade"], fromOldRelease) },
     { subjects: ["emulated"], isAlone: true, ...vitest("emulated", ["release/boot/"], emulated) },
     ...[...BENCHMARKS, ...benchmarksOfFeatures()].map((name) => ({
@@ -240,16 +225,6 @@ function runsOfFolders(tier, subjects) {
   if (together.length === 0) return alone;
   const hasDatabase = subjects.some((subject) => DATABASE_SUBJECTS.includes(subject));
   return [{ subjects, hasDatabase, ...vitest(subjects.join(", "), together, env) }, ...alone];
-}
-
-/**
- * @param {string} major
- * @param {TestRun} run of a program of Node.js
- * @returns {TestRun}
- */
-function onNode(major, { command: [, ...args] }) {
-  const launcher = join(ROOT, "test", "setup", "lts-node.mjs");
-  return { name: `Node.js ${major}`, command: [process.execPath, launcher, major, ...args] };
 }
 
 function unitTestsWithFurtherInputs() {

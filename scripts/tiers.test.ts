@@ -52,17 +52,6 @@ test("the nightly tier gives unit tests further inputs, and repeats no end-to-en
   expect(files.filter((path) => /^test\/(e2e|release|nightly)\//.test(path))).toEqual([]);
 });
 
-test("the unit tests run on the packages' Node.js in the gate, and on the oldest each night", () => {
-  const nodesOfUnitTests = (runs: readonly { name: string; command: readonly string[] }[]) =>
-    runs.filter(({ command }) => command.includes("--project=unit")).map(({ name }) => name);
-  const runtime = readFileSync(join(ROOT, "cli/cluster/package/node-runtime.ts"), "utf8");
-  const packaged = `Node.js ${/NODE_RELEASE = "v(\d+)/.exec(runtime)![1]!}`;
-  expect(nodesOfUnitTests(gateStages().flat())).toEqual([packaged]);
-  const manifest = readFileSync(join(ROOT, "package.json"), "utf8");
-  const { engines } = JSON.parse(manifest) as { engines: { node: string } };
-  expect(nodesOfUnitTests(runsOfTier("nightly"))).toContain(engines.node.replace(">=", "Node.js "));
-});
-
 test("a file whose name says so runs alone", () => {
   const runs = runsOfTier("nightly", ["demos"]).filter(({ isAlone }) => isAlone);
   expect(runs.map(({ name }) => name)).toEqual(["test/nightly/demos/demo.alone.test.ts"]);

@@ -169,7 +169,8 @@ export class HttpProxy {
     };
     this.#open(request, target, upgradeHeaders(request)).then(
       (engineRequest) => {
-        sendBody(request, { socket, head }, engineRequest);
+        if (head.length > 0) socket.unshift(head);
+        request.pipe(engineRequest);
         socket.once("close", () => engineRequest.destroy());
         engineRequest.on("upgrade", (answer, engineSocket, engineHead) => {
           engineSocket.unshift(engineHead);
@@ -329,37 +330,6 @@ function headOf(answer: IncomingMessage, added: readonly string[]): string {
     lines.push(`${answer.rawHeaders[i] ?? ""}: ${answer.rawHeaders[i + 1] ?? ""}`);
   }
   return `${[...lines, ...added].join("\r\n")}\r\n\r\n`;
-}
-
-/**
- * The parser of Node 26 reads the body of an upgrade request. Earlier ones end the request after its
- * headers, and leave the body on the connection.
- */
-function sendBody(
-  request: IncomingMessage,
-  { socket, head }: HijackedConnection,
-  engineRequest: ClientRequest,
-): void {
-  if (head.length > 0) socket.unshift(head);
-  let remaining = Number(request.headers["content-length"] ?? 0);
-  const readBody = (): void => {
-    while (remaining > 0) {
-      const chunk = socket.read(
-        Math.min(remaining, Math.max(1, socket.readableLength)),
-      ) as Buffer | null;
-      if (chunk === null) return;
-      remaining -= chunk.length;
-      engineRequest.write(chunk);
-    }
-    socket.off("readable", readBody);
-    engineRequest.end();
-  };
-  request.pipe(engineRequest, { end: false });
-  request.on("data", (chunk: Buffer) => (remaining -= chunk.length));
-  request.once("end", () => {
-    socket.on("readable", readBody);
-    readBody();
-  });
 }
 
 /** A response on the connection of a rejected upgrade; the connection closes after it. */

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { type MergedLog, mergeLogs } from "./merge-logs.js";
@@ -25,7 +25,7 @@ function logOf(times: readonly string[], index: number): MergedLog<TaskLines> {
 test("each log keeps its lines and their order, and sorted logs give a sorted result", async () => {
   const times = fc.array(fc.nat(20).map((second) => lineTime(String(second))));
   await fc.assert(
-    fc.asyncProperty(fc.array(times), fc.boolean(), async (given, isSorted) => {
+    fc.property(fc.array(times), fc.boolean(), async (given, isSorted) => {
       const logs = isSorted ? given.map((log) => log.toSorted()) : given;
       const merged: TaskLines[] = [];
       for await (const batch of mergeLogs(logs.map(logOf))) merged.push(...batch);

@@ -3,13 +3,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import { expect, test } from "vitest";
 
 import { shellWords } from "../cli/flags/shell-words.js";
 import { ROOT } from "../scripts/bootstrap.mjs";
 import { type Advice, adviceIn } from "./setup/advice.js";
 import { checkCall } from "./setup/command-lines.js";
+import { parseSource } from "./tidy/syntax-tree.js";
 
 const AREAS = ["cli", "dashboard", "deploy", "manager", "node", "shared", "worker"];
 
@@ -118,9 +119,9 @@ function adviceInSource(path: string, source: string): Advice[] {
   const visit = (node: ts.Node): void => {
     if (isText(node)) texts.push(...variantsOf(node));
     // The parts of a text are not complete by themselves.
-    if (!isConcatenation(node) || !isText(node)) ts.forEachChild(node, visit);
+    if (!isConcatenation(node) || !isText(node)) node.forEachChild(visit);
   };
-  visit(ts.createSourceFile(path, source, ts.ScriptTarget.Latest, true));
+  visit(parseSource(path, source));
   return [...new Set(texts)].flatMap(adviceIn);
 }
 
@@ -130,12 +131,12 @@ function isConcatenation(node: ts.Node): node is ts.BinaryExpression {
 
 function isText(node: ts.Node): boolean {
   if (isConcatenation(node)) return isText(node.left) || isText(node.right);
-  return ts.isStringLiteralLike(node) || ts.isTemplateExpression(node) || ts.isJsxText(node);
+  return ts.isStringLiteralLikeNode(node) || ts.isTemplateExpression(node) || ts.isJsxText(node);
 }
 
 /** The texts that an expression can be: one for each combination of its conditions. */
 function variantsOf(node: ts.Node): string[] {
-  if (ts.isStringLiteralLike(node) || ts.isJsxText(node)) return [node.text];
+  if (ts.isStringLiteralLikeNode(node) || ts.isJsxText(node)) return [node.text];
   if (ts.isParenthesizedExpression(node)) return variantsOf(node.expression);
   if (ts.isConditionalExpression(node))
     return [...variantsOf(node.whenTrue), ...variantsOf(node.whenFalse)];

@@ -1,5 +1,5 @@
 /** Random steps of users, nodes and the allocator in a cluster with networks. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import {
   checkEndpoint,

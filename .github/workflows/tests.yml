@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: ${{ inputs.timeout-minutes }}
     # The tests install Debian's packages, and create namespaces, cgroups and container engines.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host --shm-size=2g
       # An engine cannot keep its layers on the container's own overlay file system.
       volumes: [/tmp, /var/tmp, /var/cache/skep, /var/lib/docker]
@@ -30,5 +30,4 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --system --add safe.directory '*'
-      - run: npm install --global npm@11
       - run: ${{ inputs.command }}

@@ -1,4 +1,6 @@
 /** The scripts for `sh` that run on hosts, as root. Each of them can be repeated. */
+import { posix } from "node:path";
+
 import { shellWord } from "../../shared/core/shell-word.js";
 import { COMPLETIONS, DROP_INS, PROGRAMS } from "./package/host-package.js";
 
@@ -85,6 +87,29 @@ echo "$folder" || :
 cat >/dev/null || :
 flock "$folder" flock /run/skep-setup.lock rm -rf "$folder"`;
 
+const RUNTIME = "usr/lib/skep/node";
+
+/**
+ * Node.js needs libatomic, which cloud images lack until the package is installed. Before that, a host
+ * must not change, so the library and the package lists go to the current folder.
+ */
+const FETCH_LIBATOMIC = `if ldd ${RUNTIME} 2>/dev/null | grep -q 'libatomic.* not found'; then
+  apt_here() { apt-get -o Dir::State::Lists="$PWD/lists" -o Dir::Cache="$PWD/lists" "$@"; }
+  { apt-get download libatomic1 ||
+    { mkdir -p lists/partial && { apt_here update || :; } && apt_here download libatomic1; }
+  } >apt.log 2>&1 || {
+    echo "Node.js needs libatomic.so.1: install the package libatomic1 or libatomic first" >&2
+    exit 1
+  }
+  dpkg-deb --extract libatomic1_*.deb libatomic
+  cp libatomic/usr/lib/*/libatomic.so.1 usr/lib/skep/
+fi`;
+
+/** The beginning of a script that runs Node.js, from an installed package or from one that was only received. */
+export function execRuntime(path: string): string {
+  return `exec env LD_LIBRARY_PATH=${posix.dirname(path)} ${path}`;
+}
+
 /**
  * Stores its input as the package, and unpacks the runtime and the native code, which test the ports.
  * It locks the folder, whose removal would fail if a file appeared meanwhile.
@@ -95,8 +120,9 @@ export function receivePackage(folder: string, format: "deb" | "files"): string 
 exec 8<.
 flock 8
 cat >package.${format}
-${tar} | tar -x ./usr/lib/skep/node ./usr/lib/skep/dist/bundle/koffi
-usr/lib/skep/node --version`;
+${tar} | tar -x ./${RUNTIME} ./usr/lib/skep/dist/bundle/koffi
+${FETCH_LIBATOMIC}
+${execRuntime(RUNTIME)} --version`;
 }
 
 /** The output goes to a file: a write to a broken connection would end dpkg in the middle. */

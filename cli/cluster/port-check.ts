@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { isEngineInterface } from "../../shared/model/interface-names.js";
 import { candidateAddresses, ESP, evaluateProbes } from "./core/reachability.js";
+import { execRuntime } from "./host-scripts.js";
 import type { Listen, Listening, Send } from "./port-probe-main.js";
 import type { SshHost } from "./ssh-host.js";
 
@@ -112,7 +113,9 @@ function startProbe(
   code: string,
 ): { ask: (request: unknown) => Promise<unknown>; end: () => Promise<unknown> } {
   const quoted = `'${code.replaceAll("'", `'\\''`)}'`;
-  const { child, failure } = ssh.start(`exec ${runtime} --input-type=commonjs --eval ${quoted}`);
+  const { child, failure } = ssh.start(
+    `${execRuntime(runtime)} --input-type=commonjs --eval ${quoted}`,
+  );
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   return {
     async ask(request) {

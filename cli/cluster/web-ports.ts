@@ -10,6 +10,7 @@ import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { unless } from "../optional-answer.js";
 import { type Connection, judgeWebPorts, type WebPortReport } from "./core/web-port-report.js";
 import { type Fleet, get, type Host } from "./fleet.js";
+import { execRuntime } from "./host-scripts.js";
 import type { Installer } from "./installer.js";
 import { type FoundCluster, nameOf } from "./running-cluster.js";
 
@@ -76,7 +77,7 @@ async function whileListening<T>(
   test: () => Promise<T>,
 ): Promise<T | undefined> {
   const { child, failure } = host.ssh.start(
-    `exec ${installer.runtimeOn(host)} --eval '${LISTENER}'`,
+    `${execRuntime(installer.runtimeOn(host))} --eval '${LISTENER}'`,
   );
   try {
     const first = await Promise.race([once(child.stdout, "data"), failure]);

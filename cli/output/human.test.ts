@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
@@ -89,10 +89,10 @@ describe("natural order", () => {
     ]);
   });
 
-  test("is a total order", () => {
+  test("is a total order", async () => {
     const name = fc.array(fc.constantFrom("a", "b", "1", "02", "10", "."), { maxLength: 5 });
-    fc.assert(
-      fc.property(name, name, name, (...parts) => {
+    await fc.assert(
+      fc.property(fc.tuple(name, name, name), (parts) => {
         const [a = "", b = "", c = ""] = parts.map((one) => one.join(""));
         expect(compareNaturally(a, a)).toBe(0);
         expect(Math.sign(compareNaturally(a, b)) + Math.sign(compareNaturally(b, a))).toBe(0);

@@ -118,6 +118,6 @@ export async function handleForwarded(
       `the manager that received the request is no longer the leader (${String(code)})`,
     );
   }
-  const contentType = String(answer.headers["content-type"] ?? JSON_TYPE);
+  const contentType = answer.headers["content-type"] ?? JSON_TYPE;
   return { status: answer.statusCode, contentType, body: answer.body };
 }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { WireObject } from "../../shared/rpc/object-codec.js";
@@ -11,9 +11,9 @@ import { changeConverter } from "./state-codec.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
-test("changes encoded directly read as those that protobufjs encodes", () => {
+test("changes encoded directly read as those that protobufjs encodes", async () => {
   const type = untypedMessage<WireObject>("skep.state.v1.Change");
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryChange, (change) => {
       // JSON escapes lone surrogates, and each encoder replaces them in its own way elsewhere.
       fc.pre(!/\\ud[89a-f]/.test(JSON.stringify(change)));
@@ -25,8 +25,8 @@ test("changes encoded directly read as those that protobufjs encodes", () => {
   );
 });
 
-test("what was read once reads the same for ever", () => {
-  fc.assert(
+test("what was read once reads the same for ever", async () => {
+  await fc.assert(
     fc.property(arbitraryCommand, (command) => {
       const read = decodeCommand(encodeCommand(command));
       const again = encodeCommand(read);
@@ -37,8 +37,8 @@ test("what was read once reads the same for ever", () => {
   );
 });
 
-test("the bytes read the same wherever they lie", () => {
-  fc.assert(
+test("the bytes read the same wherever they lie", async () => {
+  await fc.assert(
     fc.property(arbitraryCommand, fc.nat(9), (command, offset) => {
       const bytes = encodeCommand(command);
       const elsewhere = new Uint8Array(offset + bytes.length);

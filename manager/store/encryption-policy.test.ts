@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { silentLogger } from "../../shared/ports/logger.js";
@@ -21,8 +21,8 @@ import { ENCRYPTION_POLICY } from "./encryption-policy.js";
 import { writeSnapshot } from "./snapshot-codec.js";
 
 describe("a command", () => {
-  test("is encrypted if its format is 2 or later", () => {
-    fc.assert(
+  test("is encrypted if its format is 2 or later", async () => {
+    await fc.assert(
       fc.property(arbitraryCommand, (command) => {
         const data = encodeCommand(command);
         expect(ENCRYPTION_POLICY.entry(data)).toBe(decodeCommand(data).format >= 2);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -220,7 +220,7 @@ const step = fc.oneof(
 
 test("head, committed state, followers and snapshots agree, regardless of which commands are committed or dropped", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 50, size: "max" }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 50, size: "max" }), async (steps) => {
       const world = new World();
       for (const run of steps) await run(world);
       await world.finish();

@@ -79,7 +79,7 @@ export async function writeIdentity(
 
 function lockedKey(keyPem: string, passphrase: string): string {
   const options = { type: "pkcs8", format: "pem", cipher: LOCK_CIPHER, passphrase } as const;
-  return createPrivateKey(keyPem).export(options).toString();
+  return createPrivateKey(keyPem).export(options);
 }
 
 /** @returns undefined if the unlock key opens none of them. */
@@ -94,7 +94,7 @@ function unlockedKey(
       const opened = createPrivateKey({ key, passphrase });
       // With a wrong passphrase the padding is right by chance in one of 256 cases.
       if (!new X509Certificate(certificatePem).checkPrivateKey(opened)) continue;
-      return opened.export({ type: "pkcs8", format: "pem" }).toString();
+      return opened.export({ type: "pkcs8", format: "pem" });
     } catch {
       // Locked with another unlock key.
     }

@@ -1,5 +1,5 @@
 import { Type } from "@sinclair/typebox";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { canonicalForm } from "./canonical-form.js";
@@ -64,8 +64,8 @@ test("a key named __proto__ is an ordinary key", () => {
   expect(Object.getPrototypeOf(canonical)).toBe(Object.prototype);
 });
 
-test("any input is left unmodified, and the conversion is idempotent", () => {
-  fc.assert(
+test("any input is left unmodified, and the conversion is idempotent", async () => {
+  await fc.assert(
     fc.property(
       fc.dictionary(
         fc.oneof(

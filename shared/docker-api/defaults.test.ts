@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { completeServiceSpec, completeSwarmSpec, mergeSwarmSpec } from "./defaults.js";
@@ -267,16 +267,16 @@ describe.each([
   ],
   ["swarm", someSwarmSpec, SwarmSpec, (sent: unknown) => completeSwarmSpec(sent as SwarmSpec)],
 ] as const)("completing any %s spec", (_name, some, schema, complete) => {
-  test("is idempotent", () => {
-    fc.assert(
+  test("is idempotent", async () => {
+    await fc.assert(
       fc.property(some, (sent) => {
         expect(complete(complete(sent))).toEqual(complete(sent));
       }),
     );
   });
 
-  test("leaves its input unmodified, keeps unknown fields, and matches the schema", () => {
-    fc.assert(
+  test("leaves its input unmodified, keeps unknown fields, and matches the schema", async () => {
+    await fc.assert(
       fc.property(some, (sent) => {
         const before = structuredClone(sent);
         const completed = complete(sent);

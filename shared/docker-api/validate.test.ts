@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { NetworkInspect } from "./network.js";
@@ -167,8 +167,8 @@ describe("refused", () => {
     expect(check).toMatchObject({ message: "RemoteManagers: expected a list or null, got 1" });
   });
 
-  test("messages are one short line for any input", () => {
-    fc.assert(
+  test("messages are one short line for any input", async () => {
+    await fc.assert(
       fc.property(fc.string({ minLength: 50, maxLength: 2000, unit: "binary" }), (long) => {
         const message = refusal({ TaskTemplate: { ForceUpdate: long } });
         expect(message.length).toBeLessThan(150);
@@ -178,8 +178,8 @@ describe("refused", () => {
   });
 });
 
-test("any JSON is accepted or rejected with a path, and never modified", () => {
-  fc.assert(
+test("any JSON is accepted or rejected with a path, and never modified", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), fc.jsonValue(), (name, mode, template) => {
       const sent = { Name: name, Mode: mode, TaskTemplate: template };
       const before = structuredClone(sent);

@@ -1,5 +1,5 @@
 import { KindGuard, type TSchema } from "@sinclair/typebox";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { ServiceSpec } from "../docker-api/service-spec.js";
@@ -47,7 +47,7 @@ const ENTRIES: Record<string, (name: string) => unknown> = {
 
 test.each([...new Set(fieldsIn(ServiceSpec, "", KindGuard.IsArray))])(
   "the order of %s counts only if it has a meaning",
-  (field) => {
+  async (field) => {
     const comparable = (names: string[]): string =>
       JSON.stringify(comparableSpec({ [field]: names.map(ENTRIES[field] ?? String) }));
     const orders = fc
@@ -55,7 +55,7 @@ test.each([...new Set(fieldsIn(ServiceSpec, "", KindGuard.IsArray))])(
       .chain((all) =>
         fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(orders, ([one, other]) => {
         const isSame = !ORDERED.includes(field) || one.join() === other.join();
         expect(comparable(one) === comparable(other)).toBe(isSame);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS } from "../core/time.js";
@@ -53,9 +53,9 @@ function dayField(min: number, max: number) {
   return fc.array(term, { minLength: 1, maxLength: 2 });
 }
 
-test("the day and the weekday select the dates that they select in swarm-cronjob", () => {
+test("the day and the weekday select the dates that they select in swarm-cronjob", async () => {
   const seconds = fc.constantFrom("", "0 ");
-  fc.assert(
+  await fc.assert(
     fc.property(
       seconds,
       dayField(1, 31),
@@ -79,11 +79,11 @@ test("the day and the weekday select the dates that they select in swarm-cronjob
   );
 });
 
-test("around a change of the clocks, the next time is later, and the same from any earlier moment", () => {
+test("around a change of the clocks, the next time is later, and the same from any earlier moment", async () => {
   const expressions = fc.constantFrom("30 2 * * *", "*/20 * * * *", "0 * * * *", "15 1-3 * * *");
   const changes = fc.constantFrom("2027-03-28T01:00Z", "2027-10-31T01:00Z");
   const offsets = fc.integer({ min: -2 * HOUR_MS, max: 2 * HOUR_MS });
-  fc.assert(
+  await fc.assert(
     fc.property(expressions, changes, offsets, (expression, change, offsetMs) => {
       const cron = { expression, timeZone: BERLIN };
       const afterMs = Date.parse(change) + offsetMs;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { expectLatency } from "../../test/setup/tier.js";
@@ -62,7 +62,7 @@ describe("an invalid reference", () => {
   });
 });
 
-test("a parsed reference survives formatting and parsing", () => {
+test("a parsed reference survives formatting and parsing", async () => {
   const word = fc.stringMatching(/^[a-z0-9]{1,8}$/);
   const domain = fc.constantFrom("localhost", "r.example", "r.example:5000", "docker.io");
   const parts = fc.record({
@@ -71,7 +71,7 @@ test("a parsed reference survives formatting and parsing", () => {
     tag: fc.option(fc.stringMatching(/^\w[\w.-]{0,9}$/), { nil: undefined }),
     digest: fc.option(fc.constant(SHA256), { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(parts, ({ domain: host, path, tag, digest }) => {
       const text = `${host}/${path}${tag === undefined ? "" : `:${tag}`}${digest === undefined ? "" : `@${digest}`}`;
       const parsed = parseImageReference(text);
@@ -84,8 +84,8 @@ test("a parsed reference survives formatting and parsing", () => {
   );
 });
 
-test("any text is parsed or rejected quickly", () => {
-  fc.assert(
+test("any text is parsed or rejected quickly", async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 300 }), (text) => {
       expect(typeof parseImageReference(text).ok).toBe("boolean");
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { Differ, type Patch, patched } from "./patch.js";
@@ -20,7 +20,7 @@ function overWire<T>(sent: T): T {
   return JSON.parse(JSON.stringify(sent)) as T;
 }
 
-test("a patch leads from any value to any other, and changes neither", () => {
+test("a patch leads from any value to any other, and changes neither", async () => {
   const property = fc.property(value, value, (one, other) => {
     const [before, after] = [overWire(one), overWire(other)];
     const patch = differ.between(before, after);
@@ -29,7 +29,7 @@ test("a patch leads from any value to any other, and changes neither", () => {
     expect([before, after]).toEqual([overWire(one), overWire(other)]);
     expect(differ.between(after, overWire(after))).toBeUndefined();
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test("its size follows from the changes, and the rest is shared", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { InvalidArgumentError } from "../errors/cluster-error.js";
@@ -66,11 +66,11 @@ test.each([
   expect(() => parseRoute(text)).toThrow(problem);
 });
 
-test("a route with a quote, a brace or white space anywhere is refused", () => {
+test("a route with a quote, a brace or white space anywhere is refused", async () => {
   const texts = ["a.test/b:80,auth=c,caddy=d,cert=e", "a.test/b,redirect=https://c.test/d,tls=off"];
   for (const text of texts) parseRoute(text);
   const marks = fc.constantFrom('"', "'", "`", "{", "}", "\\", "\n", "\r", " ", "\0");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...texts), fc.nat(50), marks, (text, at, mark) => {
       expect(() => parseRoute(text.slice(0, at) + mark + text.slice(at))).toThrow(
         InvalidArgumentError,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { canonicalText, formatHash, HashSum, stableHash } from "./stable-hash.js";
@@ -18,8 +18,8 @@ const plain = fc.letrec<{ value: unknown }>((tie) => ({
 })).value;
 
 describe("a stable hash", () => {
-  test("does not depend on the order of properties", () => {
-    fc.assert(
+  test("does not depend on the order of properties", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), plain), (object) => {
         const reversed = Object.fromEntries(Object.entries(object).reverse());
         expect(textOf(reversed)).toBe(textOf(object));
@@ -28,8 +28,8 @@ describe("a stable hash", () => {
     );
   });
 
-  test("differs if the canonical text differs", () => {
-    fc.assert(
+  test("differs if the canonical text differs", async () => {
+    await fc.assert(
       fc.property(plain, plain, (a, b) => {
         expect(textOf(a) === textOf(b)).toBe(canonicalText(a) === canonicalText(b));
       }),

@@ -1,7 +1,8 @@
 /**
- * Cancels the calls of one connection one per turn of the event loop. Node 20 can loop forever and
- * exhaust the memory if a stream is reset while another one, reset in the same turn, still has
- * unsent data (`Http2Session::SendPendingData` called from `Http2Stream::SubmitRstStream`).
+ * Cancels the calls of one connection one per turn of the event loop. Node.js has looped forever and
+ * exhausted the memory when a stream was reset while another one, reset in the same turn, still had
+ * unsent data (`Http2Session::SendPendingData` called from `Http2Stream::SubmitRstStream`). That
+ * was on Node.js 20, and no fix is known.
  */
 export class CancelQueue {
   #last: Promise<void> = Promise.resolve();

@@ -17,7 +17,19 @@ export function readProtoFiles() {
   const root = new protobuf.Root();
   root.resolvePath = (_origin, target) => join(folder, target);
   root.loadSync(readdirSync(folder).filter((name) => name.endsWith(".proto")));
+  acceptBrokenText(root);
   return root.toJSON();
+}
+
+/**
+ * A text may have been cut within a character, also in a stored log. Its message must remain readable.
+ * @param {import("protobufjs").NamespaceBase} namespace
+ */
+function acceptBrokenText(namespace) {
+  for (const child of namespace.nestedArray) {
+    if (child instanceof protobuf.Type) child.setOption("features.utf8_validation", "NONE");
+    if (child instanceof protobuf.Namespace) acceptBrokenText(child);
+  }
 }
 
 function protoFolder() {

@@ -38,7 +38,7 @@ export function buildFirstRelease(): string {
 }
 
 function compile(sources: string): void {
-  const tsc = join(ROOT, "node_modules", "typescript-native", "bin", "tsc");
+  const tsc = join(ROOT, "node_modules", "typescript", "bin", "tsc");
   const build = ["-p", "tsconfig.build.json", "--noCheck"]; // newer packages have other types
   execFileSync(process.execPath, [tsc, ...build], { cwd: sources });
   const copy = `${COMPILED}.${process.pid}`;

@@ -4,7 +4,7 @@
  */
 import { createServer, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
-import { Duplex, PassThrough } from "node:stream";
+import { duplexPair } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 
@@ -139,10 +139,9 @@ export class FakeHosts {
       );
     });
     // From a socket itself, the server would not read what `readLine` has put back.
-    server.emit(
-      "connection",
-      Duplex.from({ readable: stream.pipe(new PassThrough()), writable: stream }),
-    );
+    const [near, far] = duplexPair();
+    stream.pipe(near).pipe(stream);
+    server.emit("connection", far);
     return await hold(stream, "");
   }
 

@@ -25,17 +25,20 @@ await new Command("npm run fuzz --")
   .action(fuzz)
   .parseAsync();
 
-function fuzz({ only = "", runs, seed }: Flags): void {
+async function fuzz({ only = "", runs, seed }: Flags): Promise<void> {
   console.log(`seed ${seed}`);
   for (const parser of PARSERS.filter(({ name }) => name.includes(only))) {
     for (const { name, of, quickRuns } of PROPERTIES) {
-      const result = fc.check<unknown>(of(parser), { seed, numRuns: runs * quickRuns });
-      if (!result.failed) continue;
-      const flags = `--seed ${seed} --runs ${runs} --only "${parser.name}"`;
-      console.log(`\n${parser.name}: ${name}: failed\n${fc.defaultReportMessage(result)}`);
-      console.log(result.errorInstance);
-      console.log(`replay: npm run fuzz -- ${flags}`);
-      process.exitCode = 1;
+      try {
+        await fc.assert<unknown>(of(parser), { seed, numRuns: runs * quickRuns });
+      } catch (error) {
+        console.log(`\n${parser.name}: ${name}: failed`);
+        console.log(error);
+        console.log(
+          `replay: npm run fuzz -- --seed ${seed} --runs ${runs} --only "${parser.name}"`,
+        );
+        process.exitCode = 1;
+      }
     }
     console.log(`${parser.name}: done`);
   }

@@ -8,7 +8,7 @@ import { PROPERTIES } from "./properties.js";
 const SEED = 16;
 
 describe.each(PROPERTIES)("$name", ({ of, quickRuns: numRuns }) => {
-  test.each(PARSERS)("$name", (parser) => {
-    fc.assert<unknown>(of(parser), { seed: SEED, numRuns });
+  test.each(PARSERS)("$name", async (parser) => {
+    await fc.assert<unknown>(of(parser), { seed: SEED, numRuns });
   });
 });

@@ -8,7 +8,7 @@ export interface ParserProperty {
   readonly name: string;
   readonly of: (
     parser: ParserCase,
-  ) => fc.IProperty<[string]> | fc.IProperty<[string, string, string]>;
+  ) => fc.Property<[string]> | fc.Property<[string, string, string]>;
   /** Runs in the unit tests. */
   readonly quickRuns: number;
 }

@@ -1,7 +1,7 @@
 /** What a real Caddy does with a request that fails: how often it sends it, and what the visitor gets. */
 import { once } from "node:events";
 import { get, type IncomingMessage, type RequestListener, type ServerResponse } from "node:http";
-import { constants, createServer } from "node:http2";
+import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -39,7 +39,7 @@ async function startSite(options = "", more: Partial<ServedRoute> = {}) {
 /** Its task resets `/refused` with a protocol error, and ends the connection after `/last`. */
 async function startHttp2Site() {
   let failures = 0;
-  const server = createServer().on("stream", (stream, { ":path": asked }) => {
+  const server = createServer().on("stream", (stream: ServerHttp2Stream, { ":path": asked }) => {
     stream.on("error", () => undefined);
     if (asked === "/last") stream.session?.close();
     if (asked === "/refused") {
@@ -99,13 +99,16 @@ describeWithCaddy("a request that was sent", () => {
     "is repeated once with h2c, when its %s ends",
     async (path) => {
       let failed = 0;
-      const server = createServer().on("stream", (stream, { ":path": asked }) => {
-        stream.on("error", () => undefined);
-        if (asked !== "/") failed++;
-        if (asked === "/stream") stream.close(constants.NGHTTP2_INTERNAL_ERROR);
-        else if (asked === "/session") stream.session?.destroy(new Error("crashed"));
-        else stream.respond({}, { endStream: true });
-      });
+      const server = createServer().on(
+        "stream",
+        (stream: ServerHttp2Stream, { ":path": asked }) => {
+          stream.on("error", () => undefined);
+          if (asked !== "/") failed++;
+          if (asked === "/stream") stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+          else if (asked === "/session") stream.session?.destroy(new Error("crashed"));
+          else stream.respond({}, { endStream: true });
+        },
+      );
       onTestFinished(() => void server.close());
       await once(server.listen(0, "127.0.0.1"), "listening");
       const caddy = await startCaddy();

@@ -1,5 +1,5 @@
 /** Random events while an update holds: the stable tasks stay, and either end leaves one revision. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { Task } from "../../shared/model/task.js";
@@ -22,7 +22,7 @@ test.each([
   ["start-first", "promote"],
   ["start-first", "rollback"],
 ])("a hold keeps the stable tasks, and so does its abort: %s, %s", async (order, end) => {
-  const property = fc.asyncProperty(fc.array(event, { maxLength: 12 }), async (events) => {
+  const property = fc.property(fc.array(event, { maxLength: 12 }), async (events) => {
     const world = await World.start("canaries");
     const run = async (...commands: string[]): Promise<void> => {
       for (const command of commands) await runCommand(world, command);

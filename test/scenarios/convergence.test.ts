@@ -2,7 +2,7 @@
  * Random events on a replicated service: invariants that always hold, and the state that it
  * converges to.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -80,7 +80,7 @@ function slotsOf(world: World): Slot[] {
 
 test("a slot never has more active tasks than its update order allows", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       // A rebalance is start-first, regardless of the service's order.
       const events = story.events.filter((each) => !each.startsWith("rebalanc"));
@@ -104,7 +104,7 @@ test("a slot never has more active tasks than its update order allows", async ()
 
 test("stop-first, a slot never runs twice on reachable nodes", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin({ ...story, order: "stop-first" });
       const twice: string[] = [];
       world.store.watch(() => {
@@ -129,7 +129,7 @@ test("stop-first, a slot never runs twice on reachable nodes", async () => {
 
 test("after the faults every service converges to its replica count and stays there", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       for (const command of story.events) await runEvent(world, command);
       for (const id of NODES) {
@@ -152,7 +152,7 @@ test("after the faults every service converges to its replica count and stays th
 
 test("a removed service leaves no tasks once its nodes are back", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       for (const command of story.events) await runEvent(world, command);
       await runCommand(world, "remove web");
@@ -176,7 +176,7 @@ test("an update never takes down more slots than its parallelism, and none with 
     leaderChangesAt: fc.constantFrom("100ms", "1s", "10s"),
   });
   await fc.assert(
-    fc.asyncProperty(update, async (update) => {
+    fc.property(update, async (update) => {
       const { replicas, parallelism, order, template } = update;
       const world = await begin({ replicas, delay: "1s", order, events: [] });
       await world.wait(2_000);

@@ -2,7 +2,7 @@
  * Random events on a global service: invariants that always hold on each node, and the state that
  * the nodes converge to.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -70,7 +70,7 @@ function slotsOf(world: World): Slot[] {
 
 test("a node never has more active tasks than the update order allows, and tasks never change nodes", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       const allowed = story.order === "start-first" ? 2 : 1;
       let most = 0;
@@ -92,7 +92,7 @@ test("a node never has more active tasks than the update order allows, and tasks
 
 test("after the faults exactly the eligible nodes run it, and nothing changes any more", async () => {
   await fc.assert(
-    fc.asyncProperty(story, fc.array(node, { maxLength: 2 }), async (story, drained) => {
+    fc.property(story, fc.array(node, { maxLength: 2 }), async (story, drained) => {
       const world = await begin(story);
       for (const command of story.events) await runEvent(world, command);
       for (const id of NODES) {

@@ -2,7 +2,7 @@
  * Dry runs are accurate: an update proceeds as planned, and the next steps of an explanation are
  * what happens if nothing else changes.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { dryRunChange } from "../../manager/api/services/core/explain/dry-run-change.js";
@@ -123,7 +123,7 @@ function expectAsPlanned(
 
 test("a change proceeds as planned", async () => {
   await fc.assert(
-    fc.asyncProperty(nodes, replicas, settings, change, async (count, size, initial, options) => {
+    fc.property(nodes, replicas, settings, change, async (count, size, initial, options) => {
       const world = await worldWith(count, size, initial);
       const { id } = world.service("web");
       const page = await runCommand(world, `plan-update web ${options}`);
@@ -144,7 +144,7 @@ test("a change proceeds as planned", async () => {
 
 test("the next steps of an explanation happen, at any moment", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.tuple(nodes, replicas, settings),
       event,
       waitMs,

@@ -2,7 +2,7 @@
  * Random events on jobs: never more concurrent tasks than configured, and in the end all
  * completions.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { groupBySlot } from "../../manager/orchestration/orchestrator/core/slot.js";
@@ -70,7 +70,7 @@ function ofRun(world: World): readonly Task[] {
 
 test("a run never exceeds its concurrency, and no slot completes twice", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       const { ReplicatedJob: job } = world.service("batch").frame.Mode ?? {};
       const concurrent = job?.MaxConcurrent ?? NODES.length;
@@ -100,7 +100,7 @@ test("a run never exceeds its concurrency, and no slot completes twice", async (
 
 test("after the faults a job reaches its completions, and nothing changes any more", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await begin(story);
       for (const command of story.events) await runEvent(world, command);
       for (const id of NODES) {

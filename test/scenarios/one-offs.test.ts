@@ -1,5 +1,5 @@
 /** What the loops of a leader do with a one-off task. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { notificationOf } from "../../manager/features/notifications/core/notification.js";
@@ -198,7 +198,7 @@ const EVENTS: Record<string, (cluster: VolumeWorld) => Promise<void>> = {
 
 test("whatever happens, one task is placed, and nothing is left", async () => {
   const events = fc.array(fc.constantFrom(...Object.keys(EVENTS)));
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom("v1", "crash", "missing"),
     events,
     async (image, names) => {

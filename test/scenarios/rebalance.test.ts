@@ -1,5 +1,5 @@
 /** Rebalances of random clusters: invariants, and termination. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { Spread } from "../../manager/orchestration/orchestrator/core/rebalancer/spread.js";
@@ -102,7 +102,7 @@ const RESOURCES_FREED_LATE: Story = {
 
 test("every move improves the spread without downtime, and the rebalance completes", async () => {
   await fc.assert(
-    fc.asyncProperty(story, async (story) => {
+    fc.property(story, async (story) => {
       const world = await unevenWorld(story);
       const before = slotsRunning(world);
       const wantedBefore = wanted(world).length;
@@ -143,7 +143,7 @@ test("every move improves the spread without downtime, and the rebalance complet
 test("without constraints the nodes differ by at most one task", async () => {
   const free = story.map((each): Story => ({ ...each, options: [] }));
   await fc.assert(
-    fc.asyncProperty(free, async (story) => {
+    fc.property(free, async (story) => {
       const world = await unevenWorld(story);
       await runCommand(world, "rebalance web");
       await world.wait(60_000);

@@ -1,5 +1,5 @@
 /** Random updates, failures and changes of leader: invariants of updates, and termination. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
@@ -95,7 +95,7 @@ test("working images: an update never takes down more slots than its parallelism
     event,
   );
   await fc.assert(
-    fc.asyncProperty(settings, fc.array(runnable, { maxLength: 12 }), async (settings, story) => {
+    fc.property(settings, fc.array(runnable, { maxLength: 12 }), async (settings, story) => {
       const world = await begin(settings);
       const { parallelism } = settings;
       const allowed =
@@ -122,7 +122,7 @@ test("start-first, an old task stops only when a new one runs, whether or not th
     { maxLength: 12 },
   );
   await fc.assert(
-    fc.asyncProperty(settings, story, async (settings, commands) => {
+    fc.property(settings, story, async (settings, commands) => {
       const world = await begin({ ...settings, order: "start-first" });
       let down = 0;
       world.store.watch(() => {
@@ -140,7 +140,7 @@ test("start-first, an old task stops only when a new one runs, whether or not th
 test("every update ends, through valid transitions only", async () => {
   const story = fc.array(fc.oneof(change, event), { maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(settings, story, async (settings, commands) => {
+    fc.property(settings, story, async (settings, commands) => {
       const world = await begin(settings);
       const odd: string[] = [];
       world.store.watch(({ events }) => {

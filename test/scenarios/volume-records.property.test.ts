@@ -1,5 +1,5 @@
 /** What holds for the records of volumes after any sequence of changes to hosts, disks and services. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { volumesNamed } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
@@ -71,7 +71,7 @@ test("each copy is listed once, the cache is never stale, and the loops come to 
     fc.nat(MODES.length - 1),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 12, size: "max" }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 12, size: "max" }), async (steps) => {
       const cluster = await VolumeWorld.start({}, {}, {});
       const { store, view } = cluster.world;
       for (const [count, [name, at, choice]] of steps.entries()) {

@@ -1,5 +1,5 @@
 // The real renewer and the real grantors, with arbitrary delays, pauses, restarts and drifting clocks.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { pause } from "../../shared/async/signals.js";
@@ -105,7 +105,7 @@ function wildDelays(random: Random): () => number {
 
 test("the fence is never open once the waits of both grantors have ended", async () => {
   let runsWithOpenGate = 0;
-  const property = fc.asyncProperty(fc.nat(), rates, async (seed, rate) => {
+  const property = fc.property(fc.nat(), rates, async (seed, rate) => {
     const random = seededRandom(seed);
     const world = new World(rate, wildDelays(random.fork("delays")));
     const ended = new Set<GrantorName>();
@@ -147,7 +147,7 @@ test("the fence is never open once the waits of both grantors have ended", async
 });
 
 test("the fence is never closed while one grantor answers", async () => {
-  const property = fc.asyncProperty(fc.nat(), rates, async (seed, rate) => {
+  const property = fc.property(fc.nat(), rates, async (seed, rate) => {
     const random = seededRandom(seed);
     const delays = random.fork("delays");
     const world = new World(rate, () => delays.below(120));

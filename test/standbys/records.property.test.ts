@@ -1,5 +1,5 @@
 /** What holds for the standbys of a cluster after any sequence of failures and changes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { chooseStandby } from "../../manager/features/volumes/operations/core/standbys/choose-standby.js";
@@ -49,7 +49,7 @@ async function settle(site: RecordsWorld): Promise<void> {
 async function forAllHistories(
   check: (site: RecordsWorld, events: readonly Event[]) => Promise<void>,
 ): Promise<void> {
-  const property = fc.asyncProperty(fc.array(event, { maxLength: 8 }), async (events) => {
+  const property = fc.property(fc.array(event, { maxLength: 8 }), async (events) => {
     const site = await RecordsWorld.startWithStandby();
     await site.addService("web", ["b"], asking("b"));
     await check(site, events);

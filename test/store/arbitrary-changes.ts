@@ -3,7 +3,7 @@
  * object and many fail a precondition. They are not filtered for validity, which is the task of
  * `apply`.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Change, Command } from "../../manager/store/core/change.js";
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";

@@ -1,5 +1,5 @@
 /** Random changes of secrets, configs and records, and services that use them, from the same small pools. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Change } from "../../manager/store/core/change.js";
 import type { ConfigId, SecretId, ServiceId } from "../../shared/model/ids.js";

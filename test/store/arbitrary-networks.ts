@@ -1,5 +1,5 @@
 /** Random changes of networks and allocations, from the same small pools. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Change } from "../../manager/store/core/change.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";

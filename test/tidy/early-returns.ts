@@ -1,7 +1,8 @@
 /** A test that returns early passes without its assertions, and the report does not show it. */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 
 import { type Finding, isTest, type SourceFile, type Tree } from "./source-tree.js";
+import { lineOf, nodesOf } from "./syntax-tree.js";
 
 const MESSAGE = "ends a test early: assert, or use context.skip(condition, reason)";
 
@@ -12,17 +13,10 @@ export function earlyReturns(tree: Tree): Finding[] {
 }
 
 function earlyReturnsIn({ path, text }: SourceFile): Finding[] {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const findings: Finding[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isReturnStatement(node) && node.expression === undefined && isInTestBody(node)) {
-      const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-      findings.push({ path, line, message: MESSAGE });
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return findings;
+  return nodesOf(path, text)
+    .filter((node) => ts.isReturnStatement(node) && node.expression === undefined)
+    .filter(isInTestBody)
+    .map((node) => ({ path, line: lineOf(node), message: MESSAGE }));
 }
 
 /** A `return` in a loop is allowed: it ends a search, and an assertion follows the loop. */

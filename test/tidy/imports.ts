@@ -1,7 +1,9 @@
 /** Finds the imports of a file, in every syntax that TypeScript has for them. */
 import { dirname, join } from "node:path/posix";
 
-import ts from "typescript";
+import * as ts from "typescript/ast";
+
+import { lineOf, nodesOf } from "./syntax-tree.js";
 
 export interface Import {
   /** As written: `./store.js`, `node:fs`, `dockerode`. */
@@ -15,18 +17,11 @@ export interface Import {
 
 /** @param paths all files of the repository, to find the source behind a `.js` specifier */
 export function importsOf(path: string, text: string, paths: ReadonlySet<string>): Import[] {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const found: Import[] = [];
-  const visit = (node: ts.Node): void => {
+  return nodesOf(path, text).flatMap((node) => {
     const specified = specifierOf(node);
-    if (specified !== undefined) {
-      const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-      found.push({ ...specified, target: resolve(path, specified.specifier, paths), line });
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return found;
+    if (specified === undefined) return [];
+    return { ...specified, target: resolve(path, specified.specifier, paths), line: lineOf(node) };
+  });
 }
 
 function specifierOf(node: ts.Node): Pick<Import, "specifier" | "kind"> | undefined {

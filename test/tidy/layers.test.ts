@@ -39,7 +39,7 @@ test.each([
   ["manager/scheduler/core/a.ts", `import type { C } from "../../../shared/ports/clock.js";`],
   ["manager/scheduler/core/a.ts", `type C = import("../../../shared/ports/clock.js").Clock;`],
   ["manager/scheduler/core/a.ts", `import ipaddr from "ipaddr.js";`],
-  ["manager/scheduler/core/a.test.ts", `import fc from "fast-check";`],
+  ["manager/scheduler/core/a.test.ts", `import * as fc from "fast-check";`],
   ["shared/model/a.ts", `import type { S } from "../docker-api/service-spec.js";`],
 ])("%s may import: %s", (path, text) => {
   expect(violations(path, text)).toEqual([]);

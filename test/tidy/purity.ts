@@ -2,9 +2,10 @@
  * Finds uses of the clock and of randomness in core/, whose results must only depend on its
  * arguments.
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 
 import { type Finding, isCode, isCore, type SourceFile, type Tree } from "./source-tree.js";
+import { lineOf, nodesOf } from "./syntax-tree.js";
 
 const AMBIENT = new Set([
   "Date.now",
@@ -22,22 +23,12 @@ export function globalClockAndRandom(tree: Tree): Finding[] {
 }
 
 function usesIn({ path, text }: SourceFile): Finding[] {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const findings: Finding[] = [];
-  const visit = (node: ts.Node): void => {
+  return nodesOf(path, text).flatMap((node) => {
     const use = ambientUse(node);
-    if (use !== undefined) {
-      const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-      findings.push({
-        path,
-        line,
-        message: `uses ${use}: core/ takes time and randomness as arguments`,
-      });
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return findings;
+    if (use === undefined) return [];
+    const message = `uses ${use}: core/ takes time and randomness as arguments`;
+    return { path, line: lineOf(node), message };
+  });
 }
 
 function ambientUse(node: ts.Node): string | undefined {

@@ -2,9 +2,10 @@
  * Rules for words: no unfinished work, disabled tests or machine-specific paths, and the vocabulary
  * of the field instead of invented terms.
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 
 import { type Finding, isCode, isTest, type SourceFile, type Tree } from "./source-tree.js";
+import { lineOf, nodesOf } from "./syntax-tree.js";
 
 interface Ban {
   readonly pattern: RegExp;
@@ -122,17 +123,11 @@ function vocabularyFiles(tree: Tree): SourceFile[] {
 
 /** Only identifiers count: strings may contain names of protobuf messages, which cannot change. */
 function inventedNamesIn({ path, text }: SourceFile): Finding[] {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const findings: Finding[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isIdentifier(node) || ts.isPrivateIdentifier(node)) {
+  return nodesOf(path, text)
+    .filter((node) => ts.isIdentifier(node) || ts.isPrivateIdentifier(node))
+    .flatMap((node) => {
       const replacement = REPLACED_NAMES.get(node.text);
-      const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-      if (replacement !== undefined)
-        findings.push({ path, line, message: `"${node.text}" is called ${replacement}` });
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return findings;
+      if (replacement === undefined) return [];
+      return { path, line: lineOf(node), message: `"${node.text}" is called ${replacement}` };
+    });
 }

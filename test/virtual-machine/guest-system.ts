@@ -3,7 +3,7 @@
  * this machine's Node. `init` runs one Node program, and ends the machine.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 
@@ -17,8 +17,11 @@ const PROGRAMS = ["bridge", "dash", "ip", "kmod", "nft", "nsenter", "ping", "uns
 const PROGRAM_FOLDERS = ["usr/sbin", "usr/bin"];
 const MODULE_FOLDERS = ["arch/x86/crypto", "crypto", "drivers/net", "lib", "net"];
 
-const KOFFI = dirname(createRequire(import.meta.url).resolve("koffi"));
-const KOFFI_FILES = ["package.json", "index.js", "build/koffi/linux_x64/koffi.node"];
+const PACKAGES = dirname(dirname(createRequire(import.meta.url).resolve("koffi")));
+const KOFFI_FILES = [
+  "koffi/{package.json,index.js,src/koffi/index.js,src/koffi/src/static.js}",
+  "@koromix/koffi-linux-x64/{package.json,index.js,linux_x64/koffi.node}",
+];
 
 const INIT = `#!/bin/busybox sh
 /bin/busybox --install -s /bin
@@ -54,8 +57,8 @@ export function guestSystem(root: string, program: string): Uint8Array {
   const archive = new Initramfs();
   archive.addFile("/init", Buffer.from(INIT));
   archive.addFile("/program.mjs", Buffer.from(program));
-  for (const file of KOFFI_FILES)
-    archive.addFile(`/node_modules/koffi/${file}`, readFileSync(join(KOFFI, file)));
+  for (const file of globSync(KOFFI_FILES, { cwd: PACKAGES }))
+    archive.addFile(`/node_modules/${file}`, readFileSync(join(PACKAGES, file)));
   const busybox = ["usr/bin/busybox", "bin/busybox"].map((path) => join(root, path));
   archive.addFile("/bin/busybox", readFileSync(busybox.find(existsSync) ?? ""));
   for (const name of PROGRAMS) addProgram(archive, root, name);

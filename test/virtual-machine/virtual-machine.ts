@@ -61,8 +61,7 @@ function qemuCommand(root: string): readonly [string, ...string[]] {
 }
 
 async function bundle(program: string): Promise<string> {
-  const transform = { target: "node20" };
-  const build = await rolldown({ input: program, platform: "node", transform, external: "koffi" });
+  const build = await rolldown({ input: program, platform: "node", external: "koffi" });
   const { output } = await build.generate({ format: "esm", codeSplitting: false });
   await build.close();
   return output[0].code;

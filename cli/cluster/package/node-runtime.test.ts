@@ -14,14 +14,8 @@ import { NODE_RELEASE, provideRuntime } from "./node-runtime.js";
 const NAME = `node-${NODE_RELEASE}-linux-arm64.tar.gz`;
 /** The start of a program for arm64. */
 const PROGRAM = Buffer.from(`\x7fELF${"\0".repeat(14)}\xb7\0 program`, "latin1");
-const FILES = new Map([
-  ["node-v0/bin/node", { kind: "program", content: PROGRAM }],
-  ["node-v0/LICENSE", { kind: "file", content: "the licence" }],
-  ["node-v0/lib/npm/LICENSE", { kind: "file", content: "that of npm" }],
-] as const);
-const ARCHIVE = await tarArchive(FILES, "with-folders", { time: 0, compression: "gzip" });
-const sha256 = createHash("sha256").update(ARCHIVE).digest("hex");
-const RUNTIME = { program: PROGRAM, license: Buffer.from("the licence"), version: "0" };
+const { archive: ARCHIVE, sha256 } = await archiveOf("26.0.0");
+const RUNTIME = { program: PROGRAM, license: Buffer.from("the licence"), version: "26.0.0" };
 const { signal } = new AbortController();
 
 let folder: string;
@@ -55,7 +49,7 @@ test("an archive from a mirror is kept, and downloaded again if the copy is dama
 test("an archive with another checksum than the pinned one is neither used nor kept", async () => {
   const choice = { env: { HOME: folder }, source: `${mirror}/dist` };
   await expect(provideRuntime("arm64", choice, signal)).rejects.toThrow(
-    `has the SHA-256 ${sha256}, but ${NAME} has 724282c3`,
+    `has the SHA-256 ${sha256}, but ${NAME} has 445cbe20`,
   );
   expect(readdirSync(folder)).toEqual([]);
 });
@@ -82,3 +76,22 @@ test("a file or its folder is verified, and must be for the host's architecture"
     "cannot read the archive of Node.js: ENOENT",
   );
 });
+
+test("an archive of a Node.js that cannot run Skep is refused", async () => {
+  const old = await archiveOf("24.21.0");
+  const source = join(folder, "node.tar.gz");
+  writeFileSync(source, old.archive);
+  await expect(
+    provideRuntime("arm64", { env: {}, source, sha256: old.sha256 }, signal),
+  ).rejects.toThrow("the archive has Node.js 24.21.0, but Skep needs 26 or later");
+});
+
+async function archiveOf(version: string) {
+  const files = new Map([
+    [`node-v${version}/bin/node`, { kind: "program", content: PROGRAM }],
+    [`node-v${version}/LICENSE`, { kind: "file", content: "the licence" }],
+    [`node-v${version}/lib/npm/LICENSE`, { kind: "file", content: "that of npm" }],
+  ] as const);
+  const archive = await tarArchive(files, "with-folders", { time: 0, compression: "gzip" });
+  return { archive, sha256: createHash("sha256").update(archive).digest("hex") };
+}

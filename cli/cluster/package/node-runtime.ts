@@ -16,20 +16,22 @@ import { TarReader } from "../../../shared/tar/tar-reader.js";
 import type { Environment } from "../../daemon/endpoint.js";
 import type { Architecture } from "../core/host-facts.js";
 
-/** Node.js 24 is supported until April 2028. CONTRIBUTING.md says how to change the release. */
-export const NODE_RELEASE = "v24.21.0";
+/** Node.js 26 is supported until April 2029. CONTRIBUTING.md says how to change the release. */
+export const NODE_RELEASE = "v26.15.1";
+/** As `engines` in `package.json`. */
+const NODE_MAJOR_MIN = 26;
 
 /** The checksums are those of the release's `SHASUMS256.txt`; `machine` is the number in ELF files. */
 const BUILDS: Readonly<Record<Architecture, { name: string; machine: number; sha256: string }>> = {
   amd64: {
     name: "x64",
     machine: 62,
-    sha256: "6e1db87ef58b8819e5d5402eff1536491b18edd8eb7bee5ef7897876e88dc5ff",
+    sha256: "1866b4e5a0116e006cdffd40c32980429760613406df18fa5e8900efd0a662cd",
   },
   arm64: {
     name: "arm64",
     machine: 183,
-    sha256: "724282c3b43aec998aa9527380465b45d229e021b58035f5f4f63095eabfe5d5",
+    sha256: "445cbe20f8dd106dabd470c81bcb0f7758684dac81dc2b68dffcb8af6de927b5",
   },
 };
 const ELF_MACHINE_AT = 18;
@@ -58,7 +60,7 @@ export interface NodeRuntime {
   readonly program: Buffer;
   readonly license: Buffer;
   /**
-   * A version such as `24.21.0`, or undefined if the archive's folder is not named as on
+   * A version such as `26.15.1`, or undefined if the archive's folder is not named as on
    * nodejs.org.
    */
   readonly version: string | undefined;
@@ -79,7 +81,11 @@ export async function provideRuntime(
     choice.source === "own"
       ? await ownRuntime()
       : await unpack(await verifiedArchive(architecture, choice, signal));
-  const { program } = runtime;
+  const { program, version } = runtime;
+  if (version !== undefined && Number.parseInt(version) < NODE_MAJOR_MIN)
+    throw new FailedPreconditionError(
+      `the archive has Node.js ${version}, but Skep needs ${NODE_MAJOR_MIN} or later`,
+    );
   const isElf = program.length > ELF_MACHINE_AT + 2 && program.toString("latin1", 1, 4) === "ELF";
   if (isElf && program.readUInt16LE(ELF_MACHINE_AT) === BUILDS[architecture].machine)
     return runtime;

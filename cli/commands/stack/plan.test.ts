@@ -1,5 +1,5 @@
 // The plan of a deployment is what the deployment does.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { patienceMs } from "../../../test/setup/patience.js";
@@ -100,10 +100,10 @@ test(
   async () => {
     const story = fc.record({
       versions: fc.array(version, { minLength: 2, maxLength: 4 }),
-      changes: fc.infiniteStream(fc.nat(3).map((draw) => draw === 0)),
+      changes: fc.iterator(fc.nat(3).map((draw) => draw === 0)),
       mode: fc.constantFrom("replicated", "global"),
     });
-    const property = fc.asyncProperty(story, async ({ changes, mode, versions }) => {
+    const property = fc.property(story, async ({ changes, mode, versions }) => {
       await using swarm = await SimulatedSwarm.start();
       let [current] = versions as [(typeof versions)[number]];
       let before: string[][] = [[], []];

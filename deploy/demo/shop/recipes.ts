@@ -101,7 +101,7 @@ export const IMAGE_NAMES: Readonly<Record<ImageKind, string>> = {
   db: "postgres:18",
   cache: "valkey/valkey:9",
   etcd: "gcr.io/etcd-development/etcd:v3.6.5",
-  node: "node:24-alpine",
+  node: "node:26-alpine",
 };
 
 /** What the label of each stand-in names as its content. */

@@ -1,5 +1,5 @@
 /** Invariant: no address, VNI or published port has two owners. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
@@ -11,8 +11,8 @@ import {
 import { byTier } from "../../../test/setup/tier.js";
 
 describe("for any sequence of changes", () => {
-  test("nothing has two owners, and released addresses and ports are not reused for a minute", () => {
-    fc.assert(
+  test("nothing has two owners, and released addresses and ports are not reused for a minute", async () => {
+    await fc.assert(
       fc.property(fc.array(ordinaryStep, { minLength: 20, maxLength: 120 }), (steps) => {
         const world = newSimulation();
         for (const step of steps) {
@@ -24,7 +24,7 @@ describe("for any sequence of changes", () => {
     );
   });
 
-  test("the same holds across leader changes and manager restarts", () => {
+  test("the same holds across leader changes and manager restarts", async () => {
     const steps = fc.array(
       fc.oneof(
         { weight: 10, arbitrary: ordinaryStep },
@@ -36,7 +36,7 @@ describe("for any sequence of changes", () => {
         maxLength: 120,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const world = newSimulation();
         for (const step of all) {
@@ -48,8 +48,8 @@ describe("for any sequence of changes", () => {
     );
   });
 
-  test("a second pass changes nothing", () => {
-    fc.assert(
+  test("a second pass changes nothing", async () => {
+    await fc.assert(
       fc.property(fc.array(ordinaryStep, { minLength: 10, maxLength: 60 }), (steps) => {
         const world = newSimulation();
         for (const step of steps) step(world);

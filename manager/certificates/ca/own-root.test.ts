@@ -15,9 +15,12 @@ const NOT_CA = new x509.BasicConstraintsExtension(false, undefined, true);
 
 const root = await createRoot();
 const other = await createRoot({ name: "CN=Other Root" });
-const encrypted = createPrivateKey(root.keyPem)
-  .export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "x" })
-  .toString();
+const encrypted = createPrivateKey(root.keyPem).export({
+  type: "pkcs8",
+  format: "pem",
+  cipher: "aes-256-cbc",
+  passphrase: "x",
+});
 
 const checking = (certificate: string, key = "") => {
   return () => checkOwnRoot({ certificate, key }, NOW_MS);
@@ -30,7 +33,7 @@ test.each([
 ])("a root with a key of the kind %s is accepted, in any PEM form", async (_kind, algorithm) => {
   const { certificatePem, keyPem } = await createRoot({ algorithm });
   const type = algorithm.name === "ECDSA" ? "sec1" : "pkcs1";
-  const key = createPrivateKey(keyPem).export({ type, format: "pem" }).toString();
+  const key = createPrivateKey(keyPem).export({ type, format: "pem" });
   const certificate = `Example Root\r\n${certificatePem.replaceAll("\n", "\r\n")}`;
   const checked = checkOwnRoot({ certificate, key }, NOW_MS);
   expect(checked).toEqual({ certificatePem, keyPem });

@@ -123,5 +123,5 @@ function readKey(pem: string, publicKey: KeyObject): string {
   if (!createPublicKey(key).equals(publicKey)) {
     throw new InvalidArgumentError("the CA key does not match the CA certificate");
   }
-  return key.export({ type: "pkcs8", format: "pem" }).toString();
+  return key.export({ type: "pkcs8", format: "pem" });
 }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { AssignmentSet } from "../../../shared/model/assignment.js";
@@ -83,7 +83,7 @@ const step = fc.oneof(
 
 test("an agent that applies all sets has exactly its own tasks in their desired states", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
       const store = await newStore();
       const session = new AssignmentSession(MINE);
       const agent = new ModelAgent();

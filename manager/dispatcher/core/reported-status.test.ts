@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
@@ -70,8 +70,8 @@ describe("pending reports", () => {
     ]);
   });
 
-  test("are taken in batches of limited size, each exactly once", () => {
-    fc.assert(
+  test("are taken in batches of limited size, each exactly once", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 50 }),
         fc.integer({ min: 1, max: 20 }),
@@ -88,16 +88,16 @@ describe("pending reports", () => {
     );
   });
 
-  test("end in the first terminal state, or else the latest state, in any order of arrival", () => {
+  test("end in the first terminal state, or else the latest state, in any order of arrival", async () => {
     const states = OBSERVED_STATES.filter(
       (state) =>
         observedRank(state) >= observedRank("accepted") &&
         observedRank(state) <= observedRank("rejected"),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(...states), { minLength: 1 }),
-        fc.infiniteStream(fc.boolean()),
+        fc.iterator(fc.boolean()),
         (sent, flush) => {
           const waiting = new PendingReports();
           let task = sampleTask({ id: "t1", node: "n1", state: "assigned" });

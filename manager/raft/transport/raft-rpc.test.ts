@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { assert } from "../../../shared/errors/assert.js";
@@ -97,12 +97,12 @@ describe("messages are decoded as they were encoded", () => {
     }
   });
 
-  test("entries of any terms and sizes, up to the largest proposal and beyond", () => {
+  test("entries of any terms and sizes, up to the largest proposal and beyond", async () => {
     const entry = fc.record({
       rise: fc.nat(2),
       data: fc.uint8Array({ maxLength: 300 }).map((data) => Buffer.from(data)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry), fc.nat(), (made, start) => {
         let term = 1;
         const entries = made.map(({ rise, data }, i): Entry => {

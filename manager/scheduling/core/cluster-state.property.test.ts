@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
@@ -32,8 +32,8 @@ describe("property", () => {
     spread: fc.boolean(),
   });
 
-  test("no node is ever overcommitted, and a task waits only if it fits nowhere", () => {
-    fc.assert(
+  test("no node is ever overcommitted, and a task waits only if it fits nowhere", async () => {
+    await fc.assert(
       fc.property(nodes, fc.array(group, { maxLength: 6 }), (sketches, groups) => {
         const all = sketches.map((sketch, i) => sampleNode({ ...sketch, id: `n${i}` }));
         const state = new ClusterState();
@@ -58,8 +58,8 @@ describe("property", () => {
     );
   });
 
-  test("tasks of a new service differ by at most one between nodes that could take more", () => {
-    fc.assert(
+  test("tasks of a new service differ by at most one between nodes that could take more", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 1, max: 40 }),
@@ -84,8 +84,8 @@ describe("property", () => {
     wanted: fc.integer({ min: 1, max: 12 }),
   });
 
-  test("the new tasks of an update are spread evenly, wherever the old ones are", () => {
-    fc.assert(
+  test("the new tasks of an update are spread evenly, wherever the old ones are", async () => {
+    await fc.assert(
       fc.property(update, ({ nodes, old, wanted }) => {
         const state = halfUpdated(nodes, old, { ContainerSpec: { Image: "v2" } });
         const counts = placeOneByOne(state, nodes, wanted);
@@ -94,8 +94,8 @@ describe("property", () => {
     );
   });
 
-  test("tasks that stay because only the placement changed count as new ones", () => {
-    fc.assert(
+  test("tasks that stay because only the placement changed count as new ones", async () => {
+    await fc.assert(
       fc.property(update, ({ nodes, old, wanted }) => {
         const anywhere: TaskSpec = { Placement: { Constraints: ["node.role != none"] } };
         const before = numbered(nodes, "n").map((_, n) => old.filter((at) => at % nodes === n));

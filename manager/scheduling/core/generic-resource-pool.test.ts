@@ -1,5 +1,5 @@
 /** Assignment of a node's generic resources: none is assigned twice. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { GenericShare } from "../../../shared/model/task.js";
@@ -74,8 +74,8 @@ const event = fc.oneof(
   capacity.map((share) => ({ kind: "become", share }) as const),
 );
 
-test("property: no named resource is assigned twice, and no count is exceeded", () => {
-  fc.assert(
+test("property: no named resource is assigned twice, and no count is exceeded", async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
       const stock = new GenericResourcePool();
       let present: GenericShare | undefined;

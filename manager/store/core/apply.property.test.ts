@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { Task } from "../../../shared/model/task.js";
@@ -26,8 +26,8 @@ function eventsOf(applied: ApplyResult): readonly StoreEvent[] {
 }
 
 describe("for any sequence of commands", () => {
-  test("every query returns the same as a linear search over all objects", () => {
-    fc.assert(
+  test("every query returns the same as a linear search over all objects", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(arbitraryCommand, fc.boolean()), { maxLength: 60, size: "max" }),
         (steps) => {
@@ -48,8 +48,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("a rejected or repeated command changes nothing, but increments the sequence number", () => {
-    fc.assert(
+  test("a rejected or repeated command changes nothing, but increments the sequence number", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const replica = emptyReplicatedState();
         for (const [place, command] of all.entries()) {
@@ -64,8 +64,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("two replicas have the same hash after each command, equal to the hash of all objects", () => {
-    fc.assert(
+  test("two replicas have the same hash after each command, equal to the hash of all objects", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const [often, once] = [emptyReplicatedState(), emptyReplicatedState()];
         for (const command of all) {
@@ -79,8 +79,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("a command that is not applied leaves the hash unchanged, unless its request outcome is stored", () => {
-    fc.assert(
+  test("a command that is not applied leaves the hash unchanged, unless its request outcome is stored", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const replica = emptyReplicatedState();
         for (const command of all) {
@@ -94,8 +94,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("task states only move forward, and a task keeps its service, slot and node", () => {
-    fc.assert(
+  test("task states only move forward, and a task keeps its service, slot and node", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         for (const applied of applyAll(emptyReplicatedState(), all))
           for (const event of eventsOf(applied))
@@ -106,8 +106,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("every task and every service has its revision, and unused revisions of removed services are removed", () => {
-    fc.assert(
+  test("every task and every service has its revision, and unused revisions of removed services are removed", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const replica = emptyReplicatedState();
         for (const command of all) {
@@ -128,8 +128,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("every task that may be running is on an existing node", () => {
-    fc.assert(
+  test("every task that may be running is on an existing node", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const replica = emptyReplicatedState();
         applyAll(replica, all);
@@ -149,8 +149,8 @@ describe("for any sequence of commands", () => {
     );
   });
 
-  test("service names are unique", () => {
-    fc.assert(
+  test("service names are unique", async () => {
+    await fc.assert(
       fc.property(commands, (all) => {
         const replica = emptyReplicatedState();
         applyAll(replica, all);
@@ -162,13 +162,13 @@ describe("for any sequence of commands", () => {
   });
 });
 
-test("malformed commands never make it throw", () => {
+test("malformed commands never make it throw", async () => {
   const shapeless = fc.record({
     format: fc.constant(1),
     atMs: fc.double(),
     changes: fc.array(fc.anything()),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(shapeless, (command) => {
       const replica = emptyReplicatedState();
       applyAll(replica, FIRST_COMMANDS);

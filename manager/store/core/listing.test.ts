@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { Listing } from "./listing.js";
@@ -10,10 +10,10 @@ interface Row {
 
 const IDS = Array.from({ length: 400 }, (_, n) => `row ${n}`);
 
-test("lists the current rows, ordered by id, after any number of changes", () => {
+test("lists the current rows, ordered by id, after any number of changes", async () => {
   const change = fc.record({ id: fc.constantFrom(...IDS), removed: fc.boolean() });
   const changes = fc.array(change, { maxLength: 300, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), fc.subarray(IDS), (rounds, first) => {
       const rows = new Map<string, Row>(first.map((id) => [id, { id, version: 0 }]));
       const listing = new Listing<string, Row>();

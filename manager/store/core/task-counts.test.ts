@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
@@ -20,8 +20,8 @@ const taskChange = fc.record({
   state: fc.constantFrom("assigned", "running", "failed", undefined),
 });
 
-test("the counts of the committed state equal those that the head gets by counting", () => {
-  fc.assert(
+test("the counts of the committed state equal those that the head gets by counting", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(nodeChange, taskChange), { size: "medium" }), (changes) => {
       const tables = new Tables();
       for (const change of changes) {

@@ -1,7 +1,7 @@
 /** Records in their table, in the secrets of release 0.3.0, and on the way from there. */
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
@@ -75,7 +75,7 @@ test("the same writes give the same records, whenever the last manager is upgrad
     });
   const writes = fc.array(write);
   await fc.assert(
-    fc.asyncProperty(writes, writes, writes, async (mixed, upgraded, migrated) => {
+    fc.property(writes, writes, writes, async (mixed, upgraded, migrated) => {
       const [store, plain] = [newStore(), newStore()];
       const applyToBoth = async (all: typeof mixed) => {
         for (const one of all) await Promise.all([store.update(one), plain.update(one)]);

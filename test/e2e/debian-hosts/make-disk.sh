@@ -7,7 +7,7 @@ set -eu
 system="linux-image-cloud-amd64 systemd systemd-sysv systemd-resolved libnss-resolve"
 system="$system libnss-myhostname libpam-systemd dbus udev netplan.io apparmor openssh-server sudo"
 system="$system unattended-upgrades ca-certificates curl iproute2 procps kmod e2fsprogs zstd adduser"
-offered="docker.io btrfs-progs conntrack iptables nftables rsync"
+offered="docker.io btrfs-progs conntrack iptables libatomic1 nftables rsync"
 
 mmdebstrap --variant=apt --include="$system" --aptopt='Acquire::Languages "none"' \
   --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/doc/*' \

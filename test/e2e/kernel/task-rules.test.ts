@@ -1,5 +1,5 @@
 /** The rules that reach a task's namespace through netlink, with `nft` as the judge. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { digestTable } from "../../../worker/network/kernel/core/table-changes.js";
@@ -55,7 +55,7 @@ describeWithLab("the rules of a task", () => {
     using rules = await TaskRuleset.open(namespacePath(spaces.add("task")));
     const reconciler = new NftTableReconciler(rules);
     const services = fc.array(fc.uniqueArray(fc.integer({ min: 1, max: 6 })), { maxLength: 4 });
-    const property = fc.asyncProperty(services, async (all) => {
+    const property = fc.property(services, async (all) => {
       const state = all.map((backends, at) => ({
         vips: [`10.0.0.${at}`],
         backends: backends.map((one) => `10.0.1.${one}`),

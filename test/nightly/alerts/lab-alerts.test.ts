@@ -31,7 +31,7 @@ describeWithLab("the networks of a host", () => {
     const server = createServer((_request, response) => {
       callApi(skepSocket, { path: "/metrics" }).then(
         ({ headers, text }) =>
-          response.writeHead(200, { "content-type": headers["content-type"] }).end(text),
+          response.writeHead(200, { "content-type": String(headers["content-type"]) }).end(text),
         () => response.destroy(),
       );
     });

@@ -108,7 +108,11 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
 
   test("cluster up installs Docker and Skep", LONG, async () => {
     const logins = NAMES.map((name) => `admin@${name}`);
-    const output = await site.skep("cluster", "up", "--node=own", "--managers=1", ...logins);
+    const up = ["cluster", "up", "--node=own", "--managers=1", ...logins];
+    // The probe of ports needs this library, and the plan must not install it.
+    await site.skep(...up, "--plan");
+    expect(await onAll("find /usr /var/lib -name 'libatomic*'")).toEqual(["", ""]);
+    const output = await site.skep(...up);
     expect(output.match(/Debian GNU\/Linux 13.*: install Docker, install Skep/g)).toHaveLength(2);
     const cgroups = await onAll("docker info --format '{{.CgroupDriver}} {{.CgroupVersion}}'");
     expect(cgroups).toEqual(["systemd 2", "systemd 2"]);

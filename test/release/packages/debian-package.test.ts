@@ -1,14 +1,12 @@
 // The Debian package on a system with systemd: installation, upgrade, removal and purge.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import { type PackageFiles, tarArchive } from "../../../cli/cluster/package/archives.js";
-import { NODE_RELEASE } from "../../../cli/cluster/package/node-runtime.js";
 import { ROOT } from "../../../deploy/package/package-error.js";
 import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { MIB } from "../../../shared/core/bytes.js";
@@ -17,7 +15,6 @@ import { fillUserData } from "../../aws/cloud-init.js";
 import { prepareInstance } from "../../aws/instance.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
-import { condaObstacle, nodeOfLine, provideConda } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
 
 /** What dpkg, adduser and systemd write for themselves. */
@@ -55,9 +52,6 @@ skep network create --driver overlay back
 skep service create --name web --network back --publish 8080:80 --secret source=word,uid=1000 \\
   --mount type=volume,source=data,target=/data --stop-grace-period 1s ${IMAGE} sh -c "$1"`;
 
-const PINNED_MAJOR = NODE_RELEASE.slice(1, 3);
-const PINNED = nodeOfLine(PINNED_MAJOR);
-
 const ROLES = ["manager", "manager", "manager", "worker"];
 
 describeIf("the Debian package", PrivateSystem.obstacle, () => {
@@ -79,7 +73,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
   };
 
   beforeAll(async () => {
-    path = buildPackage(folder, ["--node", "own"]);
+    path = buildPackage(folder);
     system = await PrivateSystem.boot();
     copyFileSync(path, join(system.share, basename(path)));
     file = `/mnt/${basename(path)}`;
@@ -171,27 +165,6 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       expect(await shell("journalctl --unit skepd | grep -E 'EPERM|EROFS|Warning' || :")).toBe("");
     });
 
-    describeIf("and the line of Node.js that packages carry", condaObstacle(PINNED), () => {
-      test("its sandbox permits the same", async () => {
-        const lts = await provideConda(PINNED);
-        const other = await bootForTest();
-        const built = buildPackage(other.share, await runtimeFlags(lts, folder), {
-          LD_LIBRARY_PATH: join(lts, "lib"),
-        });
-        const run = (script: string, ...args: string[]): Promise<string> =>
-          other.program("sh").output(["-ec", script, "sh", ...args]);
-        // Unlike that of nodejs.org, this runtime looks for libraries in `../lib`.
-        await run(`ln -s ${lts}/lib /usr/lib/lib; dpkg --install /mnt/${basename(built)}`);
-        expect(await run("/usr/lib/skep/node --version")).toMatch(`v${PINNED_MAJOR}.`);
-        await other.startDocker();
-        await run(CREATE_WEB, WEB_SERVER);
-        await eventuallyPasses(async () => {
-          expect(await run('/usr/lib/skep/node -e "$1"', FETCH_PAGE)).toMatch(PAGE);
-        });
-        expect(await run("journalctl --unit skepd | grep -E 'EPERM|EROFS|Warning' || :")).toBe("");
-      });
-    });
-
     test("four fresh hosts form a cluster from their user-data", async () => {
       await using aws = await AwsServices.start();
       const hub = await bootForTest();
@@ -213,31 +186,12 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
 });
 
 /** @returns its path */
-function buildPackage(
-  folder: string,
-  flags: readonly string[],
-  env: NodeJS.ProcessEnv = {},
-): string {
+function buildPackage(folder: string): string {
   const program = join(ROOT, "dist", "deploy", "package", "main.js");
-  const args = [program, "--only", "deb", "--uncompressed", "--dir", folder, ...flags];
-  const built = spawnSync(process.execPath, args, {
-    encoding: "utf8",
-    env: { ...process.env, ...env },
-  });
+  const args = [program, "--only", "deb", "--uncompressed", "--dir", folder, "--node", "own"];
+  const built = spawnSync(process.execPath, args, { encoding: "utf8" });
   expect(built.stderr).toBe("");
   return built.stdout.trim();
-}
-
-/** Packs a Node.js as nodejs.org does. */
-async function runtimeFlags(prefix: string, folder: string): Promise<string[]> {
-  const files: PackageFiles = new Map([
-    ["node/bin/node", { kind: "program", content: readFileSync(join(prefix, "bin", "node")) }],
-    ["node/LICENSE", { kind: "file", content: "MIT" }],
-  ]);
-  const archive = await tarArchive(files, "with-folders", { time: 0, compression: "none" });
-  const path = join(folder, "node.tar.gz");
-  writeFileSync(path, archive);
-  return ["--node", path, "--node-sha256", createHash("sha256").update(archive).digest("hex")];
 }
 
 /** An instance on which cloud-init has not run yet, removed after the test. */

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { ROOT } from "../../../deploy/package/package-error.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
@@ -12,9 +12,7 @@ import { checked, npm, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
 import { manifestIn } from "../../package/installed-packages.js";
 import { ProjectFolder } from "../../project-folder.js";
 import { projectOfFirstRelease } from "../../recipe-project.js";
-import { condaObstacle } from "../../setup/conda.mjs";
-import { NODE_FOR_NPM_12, pathWithNpm12 } from "../../setup/npm-12.js";
-import { describeIf } from "../../setup/requirements.js";
+import { pathWithNpm12 } from "../../setup/npm-12.js";
 
 let npmPackage: NpmPackage;
 /** The arguments of the guide's `npm pack`, with the URL of a local repository. */
@@ -115,7 +113,7 @@ test.each(INSTALLATIONS)(
   },
 );
 
-describeIf("npm 12", condaObstacle(NODE_FOR_NPM_12), () => {
+describe("npm 12", () => {
   test("builds the package from a git URL, and installs it", INSTALLED_WITHIN, async () => {
     const path = await pathWithNpm12();
     expect(npm(["--version"], ROOT, path).stdout).toMatch(/^12\./);

@@ -2,7 +2,7 @@
  * A mutant: a deliberate bug, given as a replacement in the source, and the test that must detect
  * it.
  */
-import ts from "typescript";
+import { transformSync } from "rolldown/utils";
 
 import { assert } from "../../../shared/errors/assert.js";
 
@@ -43,16 +43,10 @@ export function applyMutant(
   const pieces = original.split(find);
   assert(pieces.length === 2, `"${name}": ${find} is ${pieces.length - 1} times in ${file}`);
   const source = pieces.join(replace);
-  const { diagnostics, outputText } = ts.transpileModule(source, {
-    reportDiagnostics: true,
-    compilerOptions: {
-      target: ts.ScriptTarget.ES2022,
-      module: ts.ModuleKind.ESNext,
-      verbatimModuleSyntax: true,
-    },
-  });
-  const [wrong] = diagnostics ?? [];
-  const message = wrong && ts.flattenDiagnosticMessageText(wrong.messageText, "\n");
-  assert(message === undefined, `"${name}": ${message ?? ""}`);
-  return { source, compiled: outputText };
+  // As with `verbatimModuleSyntax`, an import stays even if the mutant no longer uses it.
+  const options = { typescript: { onlyRemoveTypeImports: true } };
+  const { code, errors } = transformSync(file, source, options);
+  const [wrong] = errors;
+  assert(wrong === undefined, `"${name}": ${wrong?.message ?? ""}`);
+  return { source, compiled: code };
 }

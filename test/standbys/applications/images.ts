@@ -15,7 +15,7 @@ import { nodeOfLine, provideConda } from "../../setup/conda.mjs";
 /** The file in the sources, even when this code runs from `dist/`. */
 export const APPLICATIONS_FILE = join(BUNDLE, "../../test/standbys/applications/compose.yaml");
 
-/** Node.js 24 has SQLite, and Debian has a driver for MariaDB. */
+/** Node.js has SQLite, and Debian has a driver for MariaDB. */
 const NODE: Recipe = {
   busybox: "included",
   programs: ["node"],
@@ -32,7 +32,7 @@ export async function importApplicationImages(socket: string): Promise<void> {
 }
 
 async function provideNodeArchive(): Promise<string> {
-  const folder = await provideCached("node-sql-image-1", async (scratch) => {
+  const folder = await provideCached("node-sql-image-2", async (scratch) => {
     const driver = await provideDebianPackages({
       name: "node-mysql-trixie",
       suite: "trixie",
@@ -44,7 +44,7 @@ async function provideNodeArchive(): Promise<string> {
     cpSync(modules, join(root, "node_modules"), { recursive: true, verbatimSymlinks: true });
     const kept = join(scratch, "archive");
     mkdirSync(kept);
-    await writeArchive(join(kept, "root.tar"), root, NODE, await provideConda(nodeOfLine("24")));
+    await writeArchive(join(kept, "root.tar"), root, NODE, await provideConda(nodeOfLine("26")));
     return kept;
   });
   return join(folder, "root.tar");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { AssignmentSet, TaskTemplate } from "../../../shared/model/assignment.js";
@@ -132,9 +132,9 @@ describe("the fence", () => {
     expect(result.assignments.fence).toEqual(newer);
   });
 
-  test("never decreases", () => {
+  test("never decreases", async () => {
     const anyFence = fc.tuple(fc.nat(2), fc.nat(3), fc.nat(4)).map((parts) => fence(...parts));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyFence), (fences) => {
         let at: Assignments = NO_ASSIGNMENTS;
         for (const next of fences) {
@@ -148,10 +148,10 @@ describe("the fence", () => {
   });
 });
 
-test("increments have the same result as a complete set", () => {
+test("increments have the same result as a complete set", async () => {
   const names = ["a", "b", "c", "d"];
   const edit = fc.record({ put: fc.subarray(names), drop: fc.subarray(names) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edit), (edits) => {
       let at = applied(NO_ASSIGNMENTS, complete([])).assignments;
       const expected = new Set<string>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
@@ -176,8 +176,8 @@ describe("for every situation", () => {
     launches: fc.constantFrom("allow" as const, "hold" as const),
   });
 
-  test("reported states only move forward, and a terminal state is the last", () => {
-    fc.assert(
+  test("reported states only move forward, and a terminal state is the last", async () => {
+    await fc.assert(
       fc.property(anySituation, (at) => {
         const step = nextStep(at);
         if (step.kind !== "report") return;
@@ -190,8 +190,8 @@ describe("for every situation", () => {
     );
   });
 
-  test("a running task is stopped only on an order, when unhealthy, or after its reported end", () => {
-    fc.assert(
+  test("a running task is stopped only on an order, when unhealthy, or after its reported end", async () => {
+    await fc.assert(
       fc.property(anySituation, (at) => {
         if (nextStep(at).kind !== "stop") return;
         const { observed, desired, reported } = at;
@@ -202,8 +202,8 @@ describe("for every situation", () => {
     );
   });
 
-  test("nothing is prepared or started unless desired, and while launches are allowed", () => {
-    fc.assert(
+  test("nothing is prepared or started unless desired, and while launches are allowed", async () => {
+    await fc.assert(
       fc.property(anySituation, (at) => {
         const { kind } = nextStep(at);
         if (kind !== "prepare" && kind !== "start") return;
@@ -214,8 +214,8 @@ describe("for every situation", () => {
     );
   });
 
-  test("with a working engine the steps converge", () => {
-    fc.assert(
+  test("with a working engine the steps converge", async () => {
+    await fc.assert(
       fc.property(anySituation, (start) => {
         let at: TaskStepInput = { ...start, launches: "allow" };
         for (let steps = 0; steps < 12; steps++) {

@@ -146,7 +146,7 @@ function overTcp(
     });
     socket.on("error", () => finish(undefined));
     socket.on("end", () => finish(undefined));
-    socket.on("data", (chunk) => messages.push(chunk));
+    socket.on("data", (chunk: Buffer) => messages.push(chunk));
     socket.write(withLength(query));
   });
 }

@@ -99,7 +99,7 @@ async function askOverTcp(name: string): Promise<packets.DecodedPacket> {
   const socket = connect({ port, host: GATEWAY, localAddress: CLIENT });
   const answer = new Promise<Buffer>((resolve) => {
     const messages = new LengthPrefixed(resolve);
-    socket.on("data", (chunk) => messages.push(chunk));
+    socket.on("data", (chunk: Buffer) => messages.push(chunk));
   });
   socket.write(withLength(question(name)));
   const packet = packets.decode(await answer);

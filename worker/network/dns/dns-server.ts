@@ -114,7 +114,7 @@ export class DnsServer {
     });
     socket.setTimeout(TCP_IDLE_MS, () => socket.destroy());
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => messages.push(chunk));
+    socket.on("data", (chunk: Buffer) => messages.push(chunk));
   }
 
   #listenUdp(address: string): Listener {

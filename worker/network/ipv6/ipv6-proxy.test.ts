@@ -87,7 +87,7 @@ describeIf("the IPv6 proxy", HAS_IPV6 ? undefined : "this machine has no IPv6", 
   test("a client that has closed its side gets the whole answer", async () => {
     const { port } = await tcpServer((socket) => {
       const chunks: Buffer[] = [];
-      socket.on("data", (chunk) => chunks.push(chunk));
+      socket.on("data", (chunk: Buffer) => chunks.push(chunk));
       socket.on("end", () => socket.end(Buffer.concat(chunks)));
     });
     const { proxy } = await startProxy([port]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { HOUR_MS, MINUTE_MS } from "../../../../shared/core/time.js";
@@ -184,7 +184,7 @@ test("the volumes of the last host wait for a replacement, unless its group is d
   expect(stepsFor({ ...LEAVING, ...DATA, group: { size: 0 } })).toBe("terminate 0");
 });
 
-test("every leaving instance ends after its tasks and its vote, and no volume or label is lost", () => {
+test("every leaving instance ends after its tasks and its vote, and no volume or label is lost", async () => {
   const states = fc.record({
     state: fc.constantFrom("leaving", "in-service"),
     role: fc.constantFrom("manager", "worker"),
@@ -193,7 +193,7 @@ test("every leaving instance ends after its tasks and its vote, and no volume or
     hasData: fc.boolean(),
     leavesInRound: fc.nat(80),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(states, { maxLength: 6 }), (all) => {
       const hosts = all.map((host, at): Host => {
         if (!host.hasData || host.isDown) return host;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseFilters, passes, passesLabels } from "./filters.js";
@@ -28,9 +28,9 @@ test.each([
   expect(() => parseFilters(text, ["name"])).toThrow(message);
 });
 
-test("lists and maps are equivalent", () => {
+test("lists and maps are equivalent", async () => {
   const values = fc.uniqueArray(fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.string(), (wanted, actual) => {
       const list = parseFilters(JSON.stringify({ name: wanted }), ["name"]);
       const map = parseFilters(

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { seededRandom } from "../../../../shared/ports/random.js";
@@ -15,8 +15,8 @@ test("a token has Docker's format and can be parsed", () => {
   expect(parseJoinToken(` ${text}\n`)).toEqual(token);
 });
 
-test("every digest has fifty characters and secrets twenty-five", () => {
-  fc.assert(
+test("every digest has fifty characters and secrets twenty-five", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.integer(), (sha256, seed) => {
       const token = { digest: formatDigest(sha256), secret: newJoinSecret(seededRandom(seed)) };
       expect(parseJoinToken(formatJoinToken(token))).toEqual(token);
@@ -24,9 +24,9 @@ test("every digest has fifty characters and secrets twenty-five", () => {
   );
 });
 
-test("different hashes have different digests", () => {
+test("different hashes have different digests", async () => {
   const bytes = fc.uint8Array({ minLength: 32, maxLength: 32 });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, (a, b) => {
       expect(formatDigest(a) === formatDigest(b)).toBe(a.every((byte, index) => byte === b[index]));
     }),

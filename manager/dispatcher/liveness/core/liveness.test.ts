@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { NodeId } from "../../../../shared/model/ids.js";
@@ -249,8 +249,8 @@ describe("invariants", () => {
     { maxLength: 40, size: "max" },
   );
 
-  test("a node that sends heartbeats is never marked down", () => {
-    fc.assert(
+  test("a node that sends heartbeats is never marked down", async () => {
+    await fc.assert(
       fc.property(steps, (script) => {
         const world = new LivenessWorld();
         world.connect(...names(8));
@@ -262,8 +262,8 @@ describe("invariants", () => {
     );
   });
 
-  test("a silent node is eventually down, and a returned one is eventually ready", () => {
-    fc.assert(
+  test("a silent node is eventually down, and a returned one is eventually ready", async () => {
+    await fc.assert(
       fc.property(steps, (script) => {
         const world = new LivenessWorld();
         world.connect(...names(8));
@@ -278,8 +278,8 @@ describe("invariants", () => {
     );
   });
 
-  test("no node is marked down before its silence limit", () => {
-    fc.assert(
+  test("no node is marked down before its silence limit", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: SILENCE_LIMIT_MS - 200 }), (ms) => {
         const world = new LivenessWorld();
         world.connect("n0");

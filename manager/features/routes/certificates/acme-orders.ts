@@ -204,7 +204,7 @@ export class AcmeOrders implements KeyedLoop {
     const isRepeated = attempt.order?.facts.account === account.url;
     if (!isRepeated) {
       const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-      const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+      const pem = privateKey.export({ type: "pkcs8", format: "pem" });
       await store.update((tx) => createRecord(tx, { ...order, privateText: pem }));
     }
     const replaces = replacedId(attempt);

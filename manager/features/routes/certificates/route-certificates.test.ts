@@ -31,15 +31,18 @@ async function viewWith(text: string): Promise<StoreView> {
 }
 
 function encrypted(type: "pkcs8" | "sec1"): string {
-  return createPrivateKey(keyPem)
-    .export({ type, format: "pem", cipher: "aes-128-cbc", passphrase: "secret" })
-    .toString();
+  return createPrivateKey(keyPem).export({
+    type,
+    format: "pem",
+    cipher: "aes-128-cbc",
+    passphrase: "secret",
+  });
 }
 
 test.each(["example.com", "shop.example.com", "*.example.com"])(
   "%s is served from PEM in any order and form",
   async (host) => {
-    const sec1 = createPrivateKey(keyPem).export({ type: "sec1", format: "pem" }).toString();
+    const sec1 = createPrivateKey(keyPem).export({ type: "sec1", format: "pem" });
     const text = `Bag Attributes\n${sec1}${other.certificatePem}${certificatePem}`;
     const view = await viewWith(text.replaceAll("\n", "\r\n"));
     const route = parseRoute(`${host}:80,cert=tls`);

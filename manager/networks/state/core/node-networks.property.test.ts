@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { NetworkId, NodeId } from "../../../../shared/model/ids.js";
@@ -86,8 +86,8 @@ test("only a cluster with a router sends its nodes which peers are down", () => 
 });
 
 describe("the network state of the nodes, after any sequence of changes", () => {
-  test("equals a state computed from scratch", () => {
-    fc.assert(
+  test("equals a state computed from scratch", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         follow(all, (view, index) => {
           const fresh = indexOf(view);
@@ -98,8 +98,8 @@ describe("the network state of the nodes, after any sequence of changes", () => 
     );
   });
 
-  test("equals it too if they occur while it catches up", () => {
-    fc.assert(
+  test("equals it too if they occur while it catches up", async () => {
+    await fc.assert(
       fc.property(steps, steps, (before, meanwhile) => {
         const events: StoreEvent[] = [];
         const world = newSimulation((event) => void events.push(event));
@@ -118,8 +118,8 @@ describe("the network state of the nodes, after any sequence of changes", () => 
     );
   });
 
-  test("lists the node among the peers of each of its networks, and only the node is taken out", () => {
-    fc.assert(
+  test("lists the node among the peers of each of its networks, and only the node is taken out", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         follow(all, (view, index) => {
           for (const { id } of view.nodes()) {
@@ -137,8 +137,8 @@ describe("the network state of the nodes, after any sequence of changes", () => 
     );
   });
 
-  test("contains only the node's networks, and routes only to serving tasks", () => {
-    fc.assert(
+  test("contains only the node's networks, and routes only to serving tasks", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         follow(all, (view, index) => {
           for (const { id, gateways = [] } of view.nodes()) {
@@ -155,9 +155,9 @@ describe("the network state of the nodes, after any sequence of changes", () => 
     );
   });
 
-  test("contains the keys if the node is on an encrypted network, and then encrypts it", () => {
+  test("contains the keys if the node is on an encrypted network, and then encrypts it", async () => {
     let encrypting = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         follow([...encrypted, ...all], (view, index) => {
           const keys = view.cluster()?.networkKeys ?? [];

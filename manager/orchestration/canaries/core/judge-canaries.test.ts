@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { CANARY_LABELS } from "../../../../shared/model/canary.js";
@@ -43,13 +43,13 @@ test("the last minute needs enough requests of its own", () => {
   expect(judge(5, all, { errors: 20, requests: 20 })).toBe("failing");
 });
 
-test("canaries within their limit never fail, and one more error never saves them", () => {
+test("canaries within their limit never fail, and one more error never saves them", async () => {
   const counts = fc
     .integer({ min: 1, max: 100_000 })
     .chain((requests) =>
       fc.record({ requests: fc.constant(requests), errors: fc.nat(requests - 1) }),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(100), counts, (limit, { errors, requests }) => {
       if (judge(limit, { errors, requests }) !== "failing") return;
       expect(errors * 100).toBeGreaterThan(limit * requests);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { sampleService, sampleTask, type TaskSketch } from "../../../../test/samples/objects.js";
@@ -102,14 +102,14 @@ describe("removing slots", () => {
   });
 });
 
-test("kept and filled slots add up to the replicas, and no slot is both kept and removed", () => {
+test("kept and filled slots add up to the replicas, and no slot is both kept and removed", async () => {
   const sketch = fc.record({
     slot: fc.integer({ min: 1, max: 30 }),
     node: fc.constantFrom("n1", "n2", "n3"),
     desired: fc.constantFrom("ready", "running", "shutdown", "remove"),
     state: fc.constantFrom("running", "preparing", "failed"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(40), fc.array(sketch, { maxLength: 40 }), (replicas, tasks) => {
       const { vacant, surplus, kept } = plan(replicas, tasks);
       expect(kept.length + vacant.length).toBe(replicas);

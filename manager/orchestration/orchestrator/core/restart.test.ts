@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { RestartPolicy } from "../../../../shared/docker-api/task-spec.js";
@@ -60,9 +60,9 @@ describe("attempts and window", () => {
     expect(decideRestart(task, policy, 100 * S).kind).toBe(expected);
   });
 
-  test("a slot is restarted exactly as often as the policy allows", () => {
+  test("a slot is restarted exactly as often as the policy allows", async () => {
     const attempts = fc.integer({ min: 1, max: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(attempts, (MaxAttempts) => {
         let restartsAtMs: readonly number[] = [];
         let restarted = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { crc32c } from "./crc32c.js";
@@ -18,8 +18,8 @@ describe("crc32c", () => {
     expect(crc32c(bytes)).toBe(expected);
   });
 
-  test("continues from a seed, at any split and alignment", () => {
-    fc.assert(
+  test("continues from a seed, at any split and alignment", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(80), fc.nat(80), (bytes, a, b) => {
         const [from, cut] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
         const parts = crc32c(bytes, cut, bytes.length, crc32c(bytes, from, cut));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { EntryIndex, type EntryPosition } from "./entry-index.js";
@@ -17,8 +17,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("reset"), ahead: fc.nat(5) }) },
 );
 
-test("agrees with a plain list of entries", () => {
-  fc.assert(
+test("agrees with a plain list of entries", async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
       const index = new EntryIndex(1, 0);
       let list: EntryPosition[] = [];

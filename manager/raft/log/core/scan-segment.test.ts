@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { createEncryptedFile } from "../../../../shared/encryption/encrypted-file.js";
@@ -54,9 +54,9 @@ const anyRecord: fc.Arbitrary<LogRecord> = fc.oneof(
 );
 
 describe("scanSegment", () => {
-  test("finds every record of complete batches, followed by zeros", () => {
+  test("finds every record of complete batches, followed by zeros", async () => {
     const anyBatches = fc.array(fc.array(anyRecord, { minLength: 1, maxLength: 4 }));
-    fc.assert(
+    await fc.assert(
       fc.property(anyBatches, fc.nat(50), (batches, zeros) => {
         const bytes = segmentOf(batches, zeros);
         const scan = scanSegment(bytes, SEGMENT, FROM);
@@ -117,9 +117,9 @@ describe("scanSegment with a cipher", () => {
   const random = seededRandom("segments");
   const { cipher } = createEncryptedFile(createKey(random), new Uint8Array(FROM), random);
 
-  test("finds every record", () => {
+  test("finds every record", async () => {
     const anyBatches = fc.array(fc.array(anyRecord, { minLength: 1, maxLength: 4 }));
-    fc.assert(
+    await fc.assert(
       fc.property(anyBatches, (batches) => {
         const plain = scanSegment(segmentOf(batches), SEGMENT, FROM).records;
         const encrypted = segmentOf(batches, 64, cipher);

@@ -1,4 +1,4 @@
-FROM node:24-alpine
+FROM node:26-alpine
 WORKDIR /app
 COPY server.js ./server.mjs
 HEALTHCHECK --interval=3s --start-period=1m CMD ["wget", "-qO-", "http://127.0.0.1:3000/health"]

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
@@ -202,7 +202,7 @@ test.each([
   },
 );
 
-test("answers never contain addresses of networks that the client is not on", () => {
+test("answers never contain addresses of networks that the client is not on", async () => {
   const names = ["a", "b", "c"];
   const services = fc.array(
     fc.record({ name: fc.constantFrom(...names), host: fc.integer({ min: 2, max: 9 }) }),
@@ -212,7 +212,7 @@ test("answers never contain addresses of networks that the client is not on", ()
     minLength: 1,
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(networks, (some) => {
       const state = nodeNetworksFor(
         NODE,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { diffTable, type NftChain, type NftSet, type NftTable, replaceTable } from "./nft-table.js";
@@ -122,8 +122,8 @@ const arbitraryTable: fc.Arbitrary<NftTable> = fc
     };
   });
 
-test("a change leads from any table to any other and is idempotent", () => {
-  fc.assert(
+test("a change leads from any table to any other and is idempotent", async () => {
+  await fc.assert(
     fc.property(arbitraryTable, arbitraryTable, (before, after) => {
       const present = digestTable(before);
       const changed = NaiveTable.of(present).run(diffTable(present, after));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { NodeId } from "../../../../shared/model/ids.js";
@@ -122,8 +122,8 @@ const arbitraryState = fc
   )
   .map((networks) => stateOf(networks.map(({ vni, hosts }) => networkOf(vni, hosts))));
 
-test("a change leads from any state to any other with the minimum of commands", () => {
-  fc.assert(
+test("a change leads from any state to any other with the minimum of commands", async () => {
+  await fc.assert(
     fc.property(arbitraryState, arbitraryState, (before, after) => {
       const change = diffOverlay(before, after);
       // Deleting a device deletes its entries, and a new one has none.

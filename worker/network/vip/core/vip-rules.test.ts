@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { digestTable, tableChanges } from "../../kernel/core/table-changes.js";
@@ -31,7 +31,7 @@ test("each address family has its own table", () => {
   expect(elementsOf(vipTable("ip6", services), "b1")).toEqual({ "fd00::2 . 0": "fd00::9" });
 });
 
-test("every random number leads to a backend of the service, with equal shares", () => {
+test("every random number leads to a backend of the service, with equal shares", async () => {
   const services = fc.uniqueArray(
     fc.record({
       id: fc.integer({ min: 1, max: 20 }),
@@ -39,7 +39,7 @@ test("every random number leads to a backend of the service, with equal shares",
     }),
     { selector: ({ id }) => id },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(services, (some) => {
       const state = some.map(({ id, backends }) => {
         return { vips: [`10.0.0.${id}`], backends: backends.map((one) => `10.0.0.${one}`) };

@@ -1,5 +1,5 @@
 /** Any input is accepted or rejected with a `ClusterError`; validation never crashes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { FEATURES } from "../../../../../node/features.js";
@@ -75,7 +75,7 @@ function replaced(value: unknown, [key, ...rest]: readonly string[], by: unknown
   return { ...held, [key]: replaced(held[key], rest, by) };
 }
 
-test("accepts or rejects any value at any path", () => {
+test("accepts or rejects any value at any path", async () => {
   const strange = fc.oneof(
     fc.jsonValue({ maxDepth: 3 }),
     fc.constantFrom(
@@ -95,7 +95,7 @@ test("accepts or rejects any value at any path", () => {
       "__proto__",
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...pathsIn(GOOD)), strange, (path, by) => {
       try {
         accept(replaced(GOOD, path, by));

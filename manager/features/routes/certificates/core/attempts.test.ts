@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../../shared/core/time.js";
@@ -98,14 +98,14 @@ describe("the limits of Let's Encrypt", () => {
     expect(waited).toEqual(minutes);
   });
 
-  test("fewer than five validations of a name fail in an hour, whatever happens between them", () => {
+  test("fewer than five validations of a name fail in an hour, whatever happens between them", async () => {
     const outcome = fc.record({
       kind: fc.constantFrom<FailureKind>("invalid", "invalid", "unavailable", "refused"),
       dead: fc.constantFrom([], ["192.0.2.1"]),
       settings: fc.constantFrom("s", "t"),
       isRetried: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(outcome, { maxLength: 60, size: "max" }), (outcomes) => {
         let [nowMs, failure] = [0, undefined as Failure | undefined];
         const failedMs = [];

@@ -31,7 +31,7 @@ export function legoScript(
   const replaced = replacedChain(state);
   const files = {
     [`${folder}/account.json`]: JSON.stringify({ registration }),
-    [`${folder}/keys/${USER}.key`]: key.toString(),
+    [`${folder}/keys/${USER}.key`]: key,
     "request.pem": facts.csrPem,
     "roots.pem": settings.acmeRoots,
     ...(replaced && { [`certificates/${host.replace("*", "_")}.crt`]: replaced }),

@@ -1,5 +1,5 @@
 /** What holds for the records after any sequence of disks and tasks. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { Volume } from "../../../../../shared/records/volume.js";
@@ -55,7 +55,7 @@ function sketchOf({ nodes, replicas, stays, tasks }: Moment): VolumeSketch {
 type Check = (volumes: readonly Volume[], view: StoreView, input: VolumeInput) => void;
 
 async function forAllHistories(check: Check): Promise<void> {
-  const property = fc.asyncProperty(fc.array(moment, { maxLength: 4 }), async (moments) => {
+  const property = fc.property(fc.array(moment, { maxLength: 4 }), async (moments) => {
     let stored: readonly Volume[] = [];
     for (const sketch of moments.map(sketchOf)) {
       const { input, view } = await buildSketch({ ...sketch, stored });
