@@ -76,11 +76,10 @@ export const psCommand = defineCommand({
  * task is shown too, because its failure says why.
  */
 function currentTasks(tasks: readonly Task[]): Task[] {
-  const slots = new Map<string, Task[]>();
-  for (const task of tasks.toSorted((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt))) {
-    const key = [task.ServiceID, task.Slot ?? task.NodeID].join();
-    slots.set(key, [...(slots.get(key) ?? []), task]);
-  }
+  const newestFirst = tasks.toSorted((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt));
+  const slots = Map.groupBy(newestFirst, (task) =>
+    [task.ServiceID, task.Slot ?? task.NodeID].join(),
+  );
   return [...slots.values()].flatMap((all) => {
     // An undone update leaves a task that is newer than the one that the slot keeps.
     const wantedAt = all.findIndex(({ DesiredState }) => DesiredState === "running");

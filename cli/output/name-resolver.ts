@@ -19,9 +19,7 @@ export const IDS_AS_NAMES: NameResolver = {
 export function createNameResolver(client: Client): NameResolver {
   const requests = new Map<string, Promise<string>>();
   const memoized = (key: string, request: () => Promise<string>): Promise<string> => {
-    const pending = requests.get(key) ?? request();
-    requests.set(key, pending);
-    return pending;
+    return requests.getOrInsertComputed(key, () => request());
   };
   return {
     service: (id) => memoized(`service ${id}`, () => serviceName(client, id)),

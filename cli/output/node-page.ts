@@ -56,7 +56,7 @@ function protectionLines({ Protection: protection = {} }: NodeDescription): Page
 function pluginLines({ Engine: engine }: NodeDescription): string[] {
   const byType = new Map<string, string[]>();
   for (const { Type: type = "", Name: name = "" } of engine?.Plugins ?? []) {
-    byType.set(type, [...(byType.get(type) ?? []), name]);
+    byType.getOrInsert(type, []).push(name);
   }
   return [...byType]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -67,9 +67,7 @@ export class ProjectFiles {
    * @throws BadValueError if the file cannot be read
    */
   sharedText(path: string): string {
-    const text = this.#shared.get(path) ?? this.#text(path);
-    this.#shared.set(path, text);
-    return text;
+    return this.#shared.getOrInsertComputed(path, () => this.#text(path));
   }
 
   /**

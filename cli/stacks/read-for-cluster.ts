@@ -37,9 +37,7 @@ export async function readForCluster(
 function withCachedFiles(context: CommandContext): CommandContext {
   const texts = new Map<string, string>();
   const readText = (path: string): string => {
-    const text = texts.get(path) ?? context.readText(path);
-    texts.set(path, text);
-    return text;
+    return texts.getOrInsertComputed(path, () => context.readText(path));
   };
   return { ...context, readText };
 }

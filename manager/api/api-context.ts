@@ -27,9 +27,7 @@ export interface ApiContext {
 export function perServer<T>(create: (context: ApiContext) => T): (context: ApiContext) => T {
   const values = new WeakMap<ApiContext, T>();
   return (context) => {
-    const value = values.get(context) ?? create(context);
-    values.set(context, value);
-    return value;
+    return values.getOrInsertComputed(context, () => create(context));
   };
 }
 

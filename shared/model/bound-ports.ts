@@ -66,9 +66,7 @@ export function boundPort(address: string, port: EndpointPortConfig): string {
 /** The entries are cached, because one update asks many times and the label may have thousands. */
 function entriesOf(labels: ServiceFrame["Labels"]): readonly BoundPort[] {
   if (labels?.[BOUND_PORTS_LABEL] === undefined) return [];
-  const entries = parsed.get(labels) ?? readSetting(PUBLISH.rows.address, labels) ?? [];
-  parsed.set(labels, entries);
-  return entries;
+  return parsed.getOrInsertComputed(labels, () => readSetting(PUBLISH.rows.address, labels) ?? []);
 }
 
 function keyOf({

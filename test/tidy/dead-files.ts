@@ -33,8 +33,8 @@ function isTwin(testPath: string, path: string): boolean {
 
 function matcherOf(entries: readonly string[]): (path: string) => boolean {
   const patterns = entries.map((entry) => {
-    const literal = entry.replace(/[.+?^${}()|[\]\\]/g, "\\$&");
-    return new RegExp(`^${literal.replaceAll("*", "[^/]*")}$`);
+    const literals = entry.split("*").map((part) => RegExp.escape(part));
+    return new RegExp(`^${literals.join("[^/]*")}$`);
   });
   return (path) => patterns.some((pattern) => pattern.test(path));
 }

@@ -107,7 +107,7 @@ function serviceGroups(
     const stack = stackOf(spec);
     if (selected.length > 0 && (stack === undefined || !selected.includes(stack))) continue;
     const exported = withHostPorts(digests === "kept" ? spec : withImageOfFile(spec));
-    groups.set(stack, [...(groups.get(stack) ?? []), exported]);
+    groups.getOrInsert(stack, []).push(exported);
   }
   const missing = selected.filter((stack) => !groups.has(stack));
   if (missing.length > 0) throw new UsageError(`no services in stack: ${missing.join(", ")}`);

@@ -79,9 +79,7 @@ const ingressByList = new WeakMap<readonly Network[], readonly Network[]>();
 /** The result includes a removed ingress network, which stays until its tasks have ended. */
 function ingressNetworks(view: StoreView): readonly Network[] {
   const all = view.networks();
-  const ingress = ingressByList.get(all) ?? all.filter(isIngress);
-  ingressByList.set(all, ingress);
-  return ingress;
+  return ingressByList.getOrInsertComputed(all, () => all.filter(isIngress));
 }
 
 function ingressNetwork(view: StoreView): Network | undefined {
@@ -325,7 +323,7 @@ function chosenPorts(
     const isDynamic = number >= DYNAMIC_PORT_MIN && number <= DYNAMIC_PORT_MAX;
     if (!isDynamic || specified.has(portKey(number, Protocol))) continue;
     const target = portKey(TargetPort, Protocol);
-    chosen.set(target, [...(chosen.get(target) ?? []), number]);
+    chosen.getOrInsert(target, []).push(number);
   }
   return chosen;
 }

@@ -72,7 +72,5 @@ export class NftTableReconciler<Wanted extends Table> {
 const forms = new WeakMap<Table, PresentTable>();
 
 function sharedForm(wanted: Table): PresentTable {
-  const form = forms.get(wanted) ?? digestTable(wanted);
-  forms.set(wanted, form);
-  return form;
+  return forms.getOrInsertComputed(wanted, () => digestTable(wanted));
 }

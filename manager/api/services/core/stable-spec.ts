@@ -20,11 +20,7 @@ export function stableSpec(view: StoreView, service: Service): PreviousService {
     if (status.state === "running" && shouldRun(desired))
       running.set(revision, (running.get(revision) ?? 0) + 1);
   // Revisions with the same container count together. In a tie the older group wins, because it has run for longer.
-  const groups = new Map<string, readonly Revision[]>();
-  for (const revision of view.revisions(id)) {
-    const hash = hashWithoutPlacement(revision);
-    groups.set(hash, [...(groups.get(hash) ?? []), revision]);
-  }
+  const groups = Map.groupBy(view.revisions(id), (revision) => hashWithoutPlacement(revision));
   const count = (group: readonly Revision[]): number =>
     group.reduce((sum, { number }) => sum + (running.get(number) ?? 0), 0);
   const most = [...groups.values()].reduce(

@@ -56,8 +56,7 @@ export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly str
   for (const id of view.servicesWithTasks()) {
     const service = view.service(id);
     const name = service === undefined ? id : serviceName(service.frame);
-    for (const digest of digestsOf(view, id))
-      users.set(digest, [...(users.get(digest) ?? []), name]);
+    for (const digest of digestsOf(view, id)) users.getOrInsert(digest, []).push(name);
   }
   const released = allReleases(view).flatMap(({ Services }) =>
     Services.map(({ Image, Name }) => [Name, Image] as const),

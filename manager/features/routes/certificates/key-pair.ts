@@ -31,9 +31,7 @@ const parsed = new WeakMap<Secret | StoredRecord, KeyPair | string>();
 
 /** Like `readKeyPair`, but each secret or record is read once. */
 export function keyPairOf(stored: Secret | StoredRecord): KeyPair | string {
-  const pair = parsed.get(stored) ?? readKeyPair(privateText(stored));
-  parsed.set(stored, pair);
-  return pair;
+  return parsed.getOrInsertComputed(stored, () => readKeyPair(privateText(stored)));
 }
 
 /** @returns the pair, or what is wrong with the text, to follow "the secret" in a sentence */
@@ -82,7 +80,7 @@ function pairOf(chain: readonly X509Certificate[], given: KeyObject): KeyPair | 
   const { certificates, missingIssuer } = chainOf(leaf, chain);
   return {
     chainPem: certificates.join(""),
-    keyPem: key.export({ type: "pkcs8", format: "pem" }).toString(),
+    keyPem: key.export({ type: "pkcs8", format: "pem" }),
     issuer: issuerName(leaf),
     missingIssuer,
     names: names.filter((name) => name.startsWith("dns:")).map((name) => name.slice("dns:".length)),

@@ -25,9 +25,8 @@ export function routersHealth(
 ): RouterHealth[] {
   const service = routerService(view);
   if (service === undefined) return [];
-  const byNode = new Map<NodeId | undefined, Task[]>();
-  for (const task of view.tasksOfService(service.id).filter(isWantedOrRunning))
-    byNode.set(task.nodeId, [...(byNode.get(task.nodeId) ?? []), task]);
+  const wanted = view.tasksOfService(service.id).filter(isWantedOrRunning);
+  const byNode = Map.groupBy(wanted, ({ nodeId }) => nodeId);
   const nodes = view.nodes().toSorted((a, b) => (nodeHostname(a) < nodeHostname(b) ? -1 : 1));
   const routers: RouterHealth[] = [];
   for (const node of nodes) {

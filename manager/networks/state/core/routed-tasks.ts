@@ -43,9 +43,7 @@ export function routedTasks(
 const containerHashes = new WeakMap<Revision, string>();
 
 function containerHash(revision: Revision): string {
-  const hash = containerHashes.get(revision) ?? hashWithoutPlacement(revision);
-  containerHashes.set(revision, hash);
-  return hash;
+  return containerHashes.getOrInsertComputed(revision, () => hashWithoutPlacement(revision));
 }
 
 /**

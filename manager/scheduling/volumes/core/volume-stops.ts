@@ -120,7 +120,7 @@ export function holdsByNode(view: StoreView): ReadonlyMap<NodeId, readonly strin
   for (const { operation, stop } of operationsWithStop(view)) {
     const copies = operation.volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
     for (const nodeId of new Set(copies.map((copy) => copy.nodeId)))
-      holds.set(nodeId, [...(holds.get(nodeId) ?? []), stop.holdId]);
+      holds.getOrInsert(nodeId, []).push(stop.holdId);
   }
   return holds;
 }

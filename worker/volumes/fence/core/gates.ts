@@ -52,7 +52,7 @@ export function gatesOf({ tasks }: RenewalPlan, tickets: ReadonlyMap<string, num
     for (const { lease, next } of bindings) {
       const leaseId = next !== undefined && tickets.has(next.id) ? next.id : lease?.id;
       if (leaseId !== undefined && macs.length > 0)
-        macsOfLease.set(leaseId, [...(macsOfLease.get(leaseId) ?? []), ...macs]);
+        macsOfLease.getOrInsert(leaseId, []).push(...macs);
     }
   }
   return [...macsOfLease].map(([leaseId, macs]) => {

@@ -89,7 +89,7 @@ function sentences(
   const clients = new Map<string, string[]>();
   for (const lookup of lookups) {
     const text = describe(lookup);
-    clients.set(text, [...(clients.get(text) ?? []), lookup.client.name]);
+    clients.getOrInsert(text, []).push(lookup.client.name);
   }
   return [...clients].map(([text, names]) => `${inWords(names)}: ${text}`).sort();
 }

@@ -38,9 +38,7 @@ class LinkedVolumes implements StateIndex {
 
   of(links: readonly Link[]): readonly Volume[] {
     const ids = links.map(({ id }) => id).join();
-    const volumes = this.#known.get(ids) ?? follow(this.#view, links);
-    this.#known.set(ids, volumes);
-    return volumes;
+    return this.#known.getOrInsertComputed(ids, () => follow(this.#view, links));
   }
 }
 

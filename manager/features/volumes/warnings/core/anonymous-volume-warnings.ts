@@ -80,7 +80,7 @@ export function anonymousVolumeWarnings(
     for (const copy of mountedCopies(before, task)) {
       const outcome = outcomeOf(after, service, task, copy);
       if (outcome === "kept") kept.push(copy);
-      else if (outcome !== undefined) lost.set(outcome, [...(lost.get(outcome) ?? []), copy]);
+      else if (outcome !== undefined) lost.getOrInsert(outcome, []).push(copy);
     }
   }
   const warnings = [...lost].map(([loss, copies]) => describeLoss(service, loss, copies));

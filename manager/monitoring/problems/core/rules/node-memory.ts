@@ -40,7 +40,7 @@ export function findMemoryKills({ view }: RuleInput): CoreFinding[] {
       }
       const service = view.service(kill.ServiceID as ServiceId);
       if (service === undefined || !canRecur(kill, service)) continue;
-      byService.set(service, [...(byService.get(service) ?? []), { ...kill, host }]);
+      byService.getOrInsert(service, []).push({ ...kill, host });
     }
   }
   for (const [service, kills] of byService) findings.push(serviceFinding(view, service, kills));

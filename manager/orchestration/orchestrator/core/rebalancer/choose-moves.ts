@@ -71,8 +71,8 @@ function bestMove(
   { spread, targets, destinations }: MoveSearch,
   remaining: ReadonlySet<Source>,
 ): BestMove {
-  const from = groupBy([...remaining], ({ node }) => spread.groupKey(node));
-  const to = groupBy(targets, (node) => spread.groupKey(node));
+  const from = Map.groupBy(remaining, ({ node }) => spread.groupKey(node));
+  const to = Map.groupBy(targets, (node) => spread.groupKey(node));
   let isWaiting = false;
   for (const { sources, nodes } of pairsByGain(from, to, spread)) {
     const node = firstAccepted(nodes, destinations);
@@ -125,15 +125,4 @@ function firstAccepted(nodes: readonly Node[], destinations: Destinations): Node
     if (accepted[0] !== undefined) return accepted[0];
   }
   return undefined;
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
 }

@@ -72,9 +72,7 @@ function parseOnce<Settings extends object>(
   settings: Settings,
   parse: (settings: Settings) => BackupPolicy,
 ): BackupPolicy {
-  const policy = parsedPolicies.get(settings) ?? parse(settings);
-  parsedPolicies.set(settings, policy);
-  return policy;
+  return parsedPolicies.getOrInsertComputed(settings, () => parse(settings));
 }
 
 export interface DistributedData {

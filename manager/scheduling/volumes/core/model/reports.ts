@@ -45,7 +45,7 @@ export function copyNamesOn(node: Node | undefined): ReadonlyMap<string, readonl
   const names = new Map<string, string[]>();
   for (const copy of Object.keys(description.Volumes ?? {}).sort()) {
     const name = volumeNameOf(copy, description.VolumeDetails?.[copy]?.ID);
-    names.set(name, [...(names.get(name) ?? []), copy]);
+    names.getOrInsert(name, []).push(copy);
   }
   grouped.set(description, names);
   return names;

@@ -33,9 +33,7 @@ export function hashPolicies(view: StoreView, keys: readonly string[]): string {
   const policies = keys.map((key) => {
     const { policy } = policyOf(view, key) ?? {};
     if (policy === undefined) return "";
-    const hash = hashes.get(policy) ?? formatHash(stableHash(policy));
-    hashes.set(policy, hash);
-    return hash;
+    return hashes.getOrInsertComputed(policy, () => formatHash(stableHash(policy)));
   });
   return formatHash(stableHash([repositoryFacts(view).settings?.repository ?? "", ...policies]));
 }

@@ -121,11 +121,11 @@ function cloneMoment(
 
 /** The parts that rounds bring, by their primary. */
 function sentParts({ parts, view }: RunWithParts): ReadonlyMap<NodeId, readonly Part[]> {
-  const sent = new Map<NodeId, readonly Part[]>();
+  const sent = new Map<NodeId, Part[]>();
   for (const part of parts) {
     if (part.source !== "current" || part.via !== "rounds") continue;
     const { id } = requireHome(view, volumeOf(view, part.key));
-    sent.set(id, [...(sent.get(id) ?? []), part]);
+    sent.getOrInsert(id, []).push(part);
   }
   return sent;
 }

@@ -103,11 +103,11 @@ export function holdIdOf({ attempts = 0, id }: VolumeOperation): string {
 }
 
 function heldVolumes({ parts, view }: RunWithParts): ReadonlyMap<NodeId, readonly Volume[]> {
-  const held = new Map<NodeId, readonly Volume[]>();
+  const held = new Map<NodeId, Volume[]>();
   for (const { key, source } of parts) {
     const volume = volumeOf(view, key);
     const home = source === "current" ? requireHome(view, volume) : homeOf(view, volume);
-    if (home !== undefined) held.set(home.id, [...(held.get(home.id) ?? []), volume]);
+    if (home !== undefined) held.getOrInsert(home.id, []).push(volume);
   }
   return held;
 }

@@ -211,7 +211,7 @@ function volumeUsers(view: StoreView): ReadonlyMap<string, VolumeUser[]> {
       };
       for (const name of volumeNamesOn(node, { service, slot: task.slot, template })) {
         const key = `${node.id}/${name}`;
-        users.set(key, [...(users.get(key) ?? []), user]);
+        users.getOrInsert(key, []).push(user);
       }
     }
   }
