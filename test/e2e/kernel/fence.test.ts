@@ -202,6 +202,10 @@ describeWithLab("the fence", () => {
     await host.startDaemon();
     host.setPool({ replications: [], currentCopies: ["copy-1"] });
     await traffic.allAnswer();
+    await waitFor(() => expect(nft("list ruleset bridge")).not.toContain("drop"));
+
+    // The renewer stays for as long as the host has a copy that can get a lease.
+    host.setPool({ replications: [], currentCopies: [] });
     await waitFor(() => expect(nft("list ruleset bridge")).toBe(""));
     await waitFor(() => expect(() => process.kill(last, 0)).toThrow("ESRCH"));
   });

@@ -67,8 +67,8 @@ const BUGS: readonly Bug[] = [
   [
     "a fence is lifted when its host returns after a recovery",
     "worker/volumes/fence/host-fence.ts",
-    "if (isEmpty(planned)) {",
-    "if (assignedCopies(input).length === 0) {",
+    "if (isEmpty(planned) && ",
+    "if (assignedCopies(input).length === 0 && ",
   ],
   [
     "the managers are not asked when the standby is silent",
