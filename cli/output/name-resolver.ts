@@ -18,9 +18,8 @@ export const IDS_AS_NAMES: NameResolver = {
 
 export function createNameResolver(client: Client): NameResolver {
   const requests = new Map<string, Promise<string>>();
-  const memoized = (key: string, request: () => Promise<string>): Promise<string> => {
-    return requests.getOrInsertComputed(key, () => request());
-  };
+  const memoized = (key: string, request: () => Promise<string>): Promise<string> =>
+    requests.getOrInsertComputed(key, request);
   return {
     service: (id) => memoized(`service ${id}`, () => serviceName(client, id)),
     node: (id) =>

@@ -36,9 +36,8 @@ export async function readForCluster(
 /** An env file may be the standard input, which can be read only once. */
 function withCachedFiles(context: CommandContext): CommandContext {
   const texts = new Map<string, string>();
-  const readText = (path: string): string => {
-    return texts.getOrInsertComputed(path, () => context.readText(path));
-  };
+  const readText = (path: string): string =>
+    texts.getOrInsertComputed(path, () => context.readText(path));
   return { ...context, readText };
 }
 

@@ -26,9 +26,7 @@ export interface ApiContext {
  */
 export function perServer<T>(create: (context: ApiContext) => T): (context: ApiContext) => T {
   const values = new WeakMap<ApiContext, T>();
-  return (context) => {
-    return values.getOrInsertComputed(context, () => create(context));
-  };
+  return (context) => values.getOrInsertComputed(context, create);
 }
 
 /**
