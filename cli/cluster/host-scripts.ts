@@ -90,7 +90,7 @@ flock "$folder" flock /run/skep-setup.lock rm -rf "$folder"`;
 const RUNTIME = "usr/lib/skep/node";
 
 /**
- * Node.js needs libatomic, which cloud images lack until the package is installed. Before that, a host
+ * Node.js needs libatomic, which some systems lack until the package is installed. Before that, a host
  * must not change, so the library and the package lists go to the current folder.
  */
 const FETCH_LIBATOMIC = `if ldd ${RUNTIME} 2>/dev/null | grep -q 'libatomic.* not found'; then

@@ -12,7 +12,7 @@ offered="docker.io btrfs-progs conntrack iptables libatomic1 nftables rsync"
 mmdebstrap --variant=apt --include="$system" --aptopt='Acquire::Languages "none"' \
   --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/doc/*' \
   --customize-hook='mkdir -p "$1/srv/debs/partial"' \
-  --customize-hook="chroot \"\$1\" apt-get -qq --download-only --install-recommends \
+  --customize-hook="chroot \"\$1\" apt-get -qq --download-only --reinstall --install-recommends \
     -o APT::Sandbox::User=root -o Dir::Cache::Archives=/srv/debs install $offered" \
   trixie root "$1"
 

@@ -18,6 +18,10 @@ import { IMAGE, NAMES, Site } from "./site.js";
 
 const LONG = { timeout: 8 * HOST_LIMIT_MS };
 
+const LOGINS = NAMES.map((name) => `admin@${name}`);
+const CLUSTER_UP = ["cluster", "up", "--node=own", "--managers=1", ...LOGINS];
+const LIBRARIES = "/usr/lib/$(uname -m)-linux-gnu";
+
 /** logind cleans up 10 s after a user's last logout, and each further login begins that time again. */
 const LOGOUT_MS = 15 * SECOND_MS;
 
@@ -106,13 +110,19 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
 
   afterAll(() => hosts[Symbol.asyncDispose]());
 
+  test("the ports of a host without libatomic are tested, and it gets no file", LONG, async () => {
+    await hosts.on("host2", `mv ${LIBRARIES}/libatomic.so* /root/`);
+    try {
+      expect(await site.skep(...CLUSTER_UP, "--plan")).toContain("install Skep");
+      const files = "find /usr /var/lib -name 'libatomic.so*' -o -name '*_Packages*'";
+      expect(await hosts.on("host2", files)).toBe("");
+    } finally {
+      await hosts.on("host2", `mv /root/libatomic.so* ${LIBRARIES}/`);
+    }
+  });
+
   test("cluster up installs Docker and Skep", LONG, async () => {
-    const logins = NAMES.map((name) => `admin@${name}`);
-    const up = ["cluster", "up", "--node=own", "--managers=1", ...logins];
-    // The probe of ports needs this library, and the plan must not install it.
-    await site.skep(...up, "--plan");
-    expect(await onAll("find /usr /var/lib -name 'libatomic*'")).toEqual(["", ""]);
-    const output = await site.skep(...up);
+    const output = await site.skep(...CLUSTER_UP);
     expect(output.match(/Debian GNU\/Linux 13.*: install Docker, install Skep/g)).toHaveLength(2);
     const cgroups = await onAll("docker info --format '{{.CgroupDriver}} {{.CgroupVersion}}'");
     expect(cgroups).toEqual(["systemd 2", "systemd 2"]);
