@@ -19,15 +19,24 @@ import { SshHosts, SUBNET } from "../ssh-hosts.js";
 import { copyDebianDisk } from "./debian-disk.js";
 import { type RunningMachine, startEmulated, startOnSharedKernel } from "./machines.js";
 
-const KERNEL = process.env["SKEP_TEST_KERNEL"] ?? "shared";
-if (KERNEL !== "shared" && KERNEL !== "emulated")
-  throw new Error(`SKEP_TEST_KERNEL must be shared or emulated, not "${KERNEL}"`);
+type Kernel = "shared" | "emulated";
+
+/** For the tests that run on either kind of host. */
+export const KERNEL = chosenKernel();
 
 /** Whether hosts have Debian's own kernel, one processor and 1 GiB. */
 export const IS_EMULATED = KERNEL === "emulated";
 
 /** When a test gives up on a boot, or on another change of a host. */
-export const HOST_LIMIT_MS = patienceMs((IS_EMULATED ? 10 : 3) * MINUTE_MS);
+export const HOST_LIMIT_MS = limitOn(KERNEL);
+
+/** Flags of `skep swarm update`. On an emulated host, the login of a test alone can delay a heartbeat for 3 s. */
+export const EMULATED_LIMITS = [
+  "--dispatcher-heartbeat=10s",
+  "--silence-limit=60s",
+  "--engine-limit=60s",
+  "--session-limit=3m",
+];
 
 /** The laptop's name, and the only name that the hosts' DNS server knows. */
 export const OUTSIDE = "outside.test";
@@ -37,22 +46,26 @@ const DNSMASQ = { name: "dnsmasq", packages: ["dnsmasq-base"], dependencies: "in
 export class DebianHosts implements AsyncDisposable {
   /** It has the laptop, and no hosts of its own. */
   readonly ssh: SshHosts;
+  /** The hosts boot it when they are switched on. */
+  kernel: Kernel;
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-disks-"));
   readonly #removal = runAfterExit(["rm", "-rf", this.#folder]);
   readonly #machines = new Map<string, RunningMachine>();
 
   /** Why this machine cannot run them; undefined if it can. */
-  static get obstacle(): string | undefined {
-    const device = IS_EMULATED ? "/dev/net/tun" : "/dev/loop-control";
-    const needed = [device, "/sbin/mke2fs", "/sbin/debugfs", "/usr/bin/ssh", "/usr/bin/curl"];
+  static obstacleTo(...kernels: readonly Kernel[]): string | undefined {
+    const devices = kernels.map((kernel) =>
+      kernel === "emulated" ? "/dev/net/tun" : "/dev/loop-control",
+    );
+    const needed = [...devices, "/sbin/mke2fs", "/sbin/debugfs", "/usr/bin/ssh", "/usr/bin/curl"];
     const missing = needed.find((path) => !existsSync(path));
     return PrivateSystem.obstacle ?? machineObstacle() ?? (missing && `there is no ${missing}`);
   }
 
   /** @param names from `host1` to `host5` */
-  static async start(names: readonly string[]): Promise<DebianHosts> {
+  static async start(names: readonly string[], kernel: Kernel): Promise<DebianHosts> {
     const dnsmasq = commandIn(await provideDebianPackages(DNSMASQ), "usr/sbin/dnsmasq");
-    const hosts = new DebianHosts(await SshHosts.start(0));
+    const hosts = new DebianHosts(await SshHosts.start(0), kernel);
     try {
       await hosts.ssh.program(...dnsmasq).output(dnsmasqOptions(names));
       const publicKey = readFileSync(join(hosts.ssh.laptop.share, "key.pub"), "utf8");
@@ -66,8 +79,14 @@ export class DebianHosts implements AsyncDisposable {
     }
   }
 
-  private constructor(ssh: SshHosts) {
+  private constructor(ssh: SshHosts, kernel: Kernel) {
     this.ssh = ssh;
+    this.kernel = kernel;
+  }
+
+  /** As `HOST_LIMIT_MS`, for the present kernel. */
+  get limitMs(): number {
+    return limitOn(this.kernel);
   }
 
   /** Logs in as `admin`, runs a script as root, and logs out. */
@@ -80,20 +99,20 @@ export class DebianHosts implements AsyncDisposable {
 
   /** Resolves once the hosts accept logins. */
   async switchOn(names: readonly string[]): Promise<void> {
-    const start = IS_EMULATED ? startEmulated : startOnSharedKernel;
+    const start = this.kernel === "emulated" ? startEmulated : startOnSharedKernel;
     for (const name of names) {
       const folder = join(this.#folder, name);
       const hardware = { name, folder, macAddress: macAddressOf(name), hub: this.ssh.laptop };
       this.#machines.set(name, await start(hardware));
     }
     for (const name of names)
-      await eventually(`${name} accepts logins`, () => this.on(name, "true"), HOST_LIMIT_MS);
+      await eventually(`${name} accepts logins`, () => this.on(name, "true"), this.limitMs);
   }
 
-  /** Cuts the power of all hosts at once. */
-  async cutPower(): Promise<void> {
-    await Promise.all([...this.#machines.values()].map((machine) => machine.cutPower()));
-    this.#machines.clear();
+  /** Cuts the power of these hosts at once, by default of all that run. */
+  async cutPower(names: readonly string[] = [...this.#machines.keys()]): Promise<void> {
+    await Promise.all(names.map(async (name) => await this.#machines.get(name)?.cutPower()));
+    for (const name of names) this.#machines.delete(name);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -102,6 +121,16 @@ export class DebianHosts implements AsyncDisposable {
     rmSync(this.#folder, { recursive: true });
     await this.#removal.dismiss();
   }
+}
+
+function chosenKernel(): Kernel {
+  const kernel = process.env["SKEP_TEST_KERNEL"] ?? "shared";
+  if (kernel === "shared" || kernel === "emulated") return kernel;
+  throw new Error(`SKEP_TEST_KERNEL must be shared or emulated, not "${kernel}"`);
+}
+
+function limitOn(kernel: Kernel): number {
+  return patienceMs((kernel === "emulated" ? 10 : 3) * MINUTE_MS);
 }
 
 export function addressOf(name: string): string {

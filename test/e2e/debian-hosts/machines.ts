@@ -1,8 +1,10 @@
 /** The two kinds of machines that boot a disk of `debian-disk.ts`. */
 import { join } from "node:path";
 
+import { SYSTEM_PATH } from "../../../deploy/lab/run-program.js";
 import { commandLine } from "../../setup/command-line.js";
 import { provideQemu } from "../../virtual-machine/virtual-machine.js";
+import { eventually } from "../eventually.js";
 import { PrivateSystem } from "../private-system.js";
 
 export interface Hardware {
@@ -27,8 +29,9 @@ ip link set "$1" master br0 up`;
 
 /** A power cut ends only the processes: the kernel still writes what they have not synced. */
 export async function startOnSharedKernel(hardware: Hardware): Promise<RunningMachine> {
+  const disk = join(hardware.folder, "disk.img");
   const boot = async (): Promise<PrivateSystem> => {
-    const system = await PrivateSystem.boot(join(hardware.folder, "disk.img"));
+    const system = await PrivateSystem.boot(disk);
     system.onReboot(() => {
       current = system[Symbol.asyncDispose]().then(boot);
     });
@@ -37,7 +40,21 @@ export async function startOnSharedKernel(hardware: Hardware): Promise<RunningMa
   };
   let current = boot();
   await current;
-  return { cutPower: async () => (await current)[Symbol.asyncDispose]() };
+  return {
+    cutPower: async () => {
+      await (await current)[Symbol.asyncDispose]();
+      await untilDetached(disk);
+    },
+  };
+}
+
+/** The kernel unmounts the disk some time after its last process has ended. */
+async function untilDetached(disk: string): Promise<void> {
+  const losetup = commandLine(["losetup", "--associated", disk], { PATH: SYSTEM_PATH });
+  await eventually(
+    `${disk} is detached`,
+    async () => (await losetup.output([])) === "" || undefined,
+  );
 }
 
 /** A power cut loses what the machine's kernel has not written to its disk. */

@@ -7,7 +7,14 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 
 import { READ_BOOT_ID } from "../../../cli/cluster/host-scripts.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { DebianHosts, HOST_LIMIT_MS, IS_EMULATED } from "../../e2e/debian-hosts/debian-hosts.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import {
+  DebianHosts,
+  EMULATED_LIMITS,
+  HOST_LIMIT_MS,
+  IS_EMULATED,
+  KERNEL,
+} from "../../e2e/debian-hosts/debian-hosts.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { SUBNET } from "../../e2e/ssh-hosts.js";
 import { CADDY } from "../../routes/router-image.js";
@@ -42,14 +49,6 @@ xargs stat`;
 /** needrestart then restarts the services that use replaced files, as it does by default on Ubuntu. */
 const REINSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 apt-get --yes --reinstall install docker.io containerd runc iptables nftables`;
-
-/** On an emulated host, the login of a test alone can delay a heartbeat for 3 s. */
-const EMULATED_LIMITS = [
-  "--dispatcher-heartbeat=10s",
-  "--silence-limit=60s",
-  "--engine-limit=60s",
-  "--session-limit=3m",
-];
 
 interface Hog {
   readonly script: string;
@@ -95,9 +94,9 @@ function untilProblem(text: string): Promise<void> {
   }, HOST_LIMIT_MS);
 }
 
-describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY), () => {
+describeIf("hosts that boot Debian", DebianHosts.obstacleTo(KERNEL) ?? condaObstacle(CADDY), () => {
   beforeAll(async () => {
-    hosts = await DebianHosts.start(NAMES);
+    hosts = await DebianHosts.start(NAMES, KERNEL);
     site = new Site(hosts);
   }, LONG.timeout);
 
@@ -126,6 +125,12 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
     expect(output.match(/Debian GNU\/Linux 13.*: install Docker, install Skep/g)).toHaveLength(2);
     const cgroups = await onAll("docker info --format '{{.CgroupDriver}} {{.CgroupVersion}}'");
     expect(cgroups).toEqual(["systemd 2", "systemd 2"]);
+    // The managers would name a host that lacks a program or the kernel's support for standbys.
+    for (const name of NAMES)
+      await eventuallyPasses(async () => {
+        const [node] = JSON.parse(await site.skep("node", "inspect", name)) as Node[];
+        expect(node?.Description.Pool).toEqual({});
+      }, HOST_LIMIT_MS);
   });
 
   test("a site has a route, a published port, an overlay and a way out", LONG, async () => {
