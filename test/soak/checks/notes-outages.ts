@@ -33,12 +33,15 @@ function outagesOfPrimary(fault: HostFault, evidence: Evidence): Span[] {
 }
 
 /** The moments from which the task is lost. One that goes on is fenced only once its node is down. */
-function lossTimes(fault: HostFault, { requests, takeovers }: Evidence): number[] {
+function lossTimes(fault: HostFault, evidence: Evidence): number[] {
+  const { requests, takeovers } = evidence;
   const { downMs, fromMs, tasks, untilMs } = fault;
   if (tasks === "lost") return [fromMs];
   if (tasks === "shut down") {
     // A shutdown waits for its router's drain delay, and the task serves on meanwhile.
-    const stop = taskChanges(requests.notes).findLast((change) => overlap(change, fault));
+    const stop = taskChanges(requests.notes)
+      .filter((change) => hitBy(fault, evidence).some((placement) => overlap(placement, change)))
+      .findLast((change) => overlap(change, fault));
     return [Math.max(fromMs, stop?.fromMs ?? fromMs)];
   }
   const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);

@@ -140,6 +140,14 @@ describe("visitors of the notes", () => {
     expect(isExcused(shutDown(STANDBY_MS + 400))).toBe(false);
   });
 
+  test("may be refused for a shutdown, although its successor is replaced before the boot", () => {
+    const evidence = withNotes(STANDBY_MS - 400, FAULT_MS, { untilMs: FAULT_MS + STANDBY_MS });
+    evidence.requests.notes = evidence.requests.notes.map((note) =>
+      note.sentAtMs < FAULT_MS + 2 * STANDBY_MS ? note : { ...note, answer: '{"writer":"c"}' },
+    );
+    expect(isExcused(addFault(evidence, { tasks: "shut down" }))).toBe(true);
+  });
+
   test("wait for a host that had no current standby, or while planned work has another host", () => {
     expect(isExcused(addFault(withNotes(LONG_MS, FAULT_MS, { state: "copying" })))).toBe(true);
     const evidence = addFault(withNotes(LONG_MS));
