@@ -6,6 +6,7 @@ import { AssertionError } from "../shared/errors/assert.js";
 import { reportingBugs } from "../shared/errors/bugs.js";
 import { ClusterError } from "../shared/errors/cluster-error.js";
 import { Measurements } from "../shared/metrics/measurements.js";
+import type { Logger } from "../shared/ports/logger.js";
 import { pinoLogger } from "../shared/ports/pino-logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
@@ -71,7 +72,7 @@ async function run(flags: Flags): Promise<void> {
       onFatal: fail,
       activatedSocket: await takeActivatedSocket(process.env, process.pid),
     });
-    const closing = endOnSignal(skepd, fail);
+    const closing = endOnSignal(skepd, logger, fail);
     notifier.run((limitMs) => skepd.isAlive(limitMs), closing).catch(fail);
   } catch (error) {
     // Stack traces are for bugs; operating errors are shown as one line.
@@ -89,13 +90,13 @@ function joinSettings(flags: Flags): Pick<SkepdOptions, "automaticJoin" | "repla
 }
 
 /** @returns aborted by the first signal */
-function endOnSignal(skepd: Skepd, fail: (error: unknown) => void): AbortSignal {
+function endOnSignal(skepd: Skepd, logger: Logger, fail: (error: unknown) => void): AbortSignal {
   const closing = new AbortController();
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
     process.on(signal, () => {
       if (closing.signal.aborted) process.exit(1); // a second signal exits immediately
       closing.abort();
-      isHostShuttingDown(process.env)
+      isHostShuttingDown(process.env, logger)
         .then((isShutdown) => skepd.close(isShutdown ? "host" : "daemon"))
         .then(() => process.exit(0), fail);
     });

@@ -83,7 +83,7 @@ describeIf("a volume on emulated hosts", DebianHosts.obstacleTo("shared", "emula
     },
   );
 
-  // An emulated host can miss the 5 s of its last round, so nothing is written during the shutdown.
+  // An emulated host can miss the limit of its last round, so nothing is written during the shutdown.
   test("starts on the standby when its host is rebooted without a drain", LONG, async () => {
     const bootId = await hosts.on("host2", READ_BOOT_ID);
     await hosts.on("host2", "systemctl reboot --when=+2s");
