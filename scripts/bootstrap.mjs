@@ -35,6 +35,7 @@ const BUILT_FOLDERS = [
   "cli",
   "deploy",
   "bench",
+  "test/fuzz",
   "test/sim",
   "test/soak",
 ];
