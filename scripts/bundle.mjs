@@ -30,7 +30,7 @@ const PROGRAMS = ["cli", "manager", "node", "worker"].flatMap(programsIn);
 /** `skep-aws`. */
 const AWS_PROGRAMS = programsIn(AWS_FOLDER);
 
-/** Hosts get it as one file. */
+/** Hosts get it as one file, and may run it with the Node.js of an earlier release. */
 const PORT_PROBE = join("cli", "cluster", "port-probe-main.ts");
 
 /** `skepd` passes them to its helper containers. */
@@ -102,7 +102,7 @@ async function bundle(programs, checks = {}) {
       format: "cjs", // as most of the libraries are, some of which use `__dirname`
       dynamicImportInCjs: false,
       paths: (id) => (isNativePackage(id) ? `../koffi/${loaderOf(id)}` : id),
-      intro: ({ isEntry }) => (isEntry ? REFUSE_OLD_NODE : ""),
+      intro: ({ isEntry }) => (isEntry && !programs.includes(PORT_PROBE) ? REFUSE_OLD_NODE : ""),
       minify: false,
       keepNames: true,
       // As deep as the programs, because paths of other files are relative to the chunk. With the hash, a

@@ -24,4 +24,11 @@ describeIf("on Node.js 20", condaObstacle(OLD_NODE), () => {
     expect(stderr).toMatch(/^Skep needs Node.js 26 or later, but \S+ is v20\.[\d.]+\n$/);
     expect(status).toBe(1);
   });
+
+  test("the probe of ports runs, as it must on hosts that have an earlier release", async () => {
+    const node = join(await provideConda(OLD_NODE), "bin", "node");
+    const probe = join(BUNDLE, "cli/cluster/port-probe-main.js");
+    const result = spawnSync(node, [probe], { input: "", encoding: "utf8" });
+    expect(result).toMatchObject({ status: 0, stderr: "" });
+  });
 });
