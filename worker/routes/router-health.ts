@@ -39,7 +39,7 @@ const REFRESH_MS = 1_000;
  * may have moved. If none arrives, there is no leader.
  */
 const CATCH_UP_MS = 5_000;
-/** systemd kills a daemon that has not stopped after 90 s. */
+/** systemd kills a daemon that has not stopped after the `TimeoutStopSec` of its unit. */
 const DEPARTURE_LIMIT_MS = MINUTE_MS;
 const POLL_MS = 250;
 const NEVER = new AbortController().signal;

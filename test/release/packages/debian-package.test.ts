@@ -88,6 +88,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     const before = system.changes();
     await output("dpkg", "--install", file);
     expect(await output("stat", "--format=%a %U %G", "/run/skep/skep.sock")).toBe("660 root skep");
+    expect(await output("systemctl", "show", "-P", "TimeoutStopUSec", "skepd")).toBe("2min");
     expect(await output("systemctl", "show", "-P", "MemoryMin", "skepd")).toBe(`${144 * MIB}`);
     expect(await output("systemctl", "show", "-P", "MemoryMin", "system.slice")).toBe(
       `${256 * MIB}`,

@@ -39,7 +39,7 @@ const CHECK_PERIOD_MS = 2 * SECOND_MS;
 const FLUSH_PERIOD_MS = 10 * SECOND_MS;
 /** A silent renewer cannot close the fence, but its leases have ended after this time. */
 const CLOSE_LIMIT_MS = LEASE_END_MS + SECOND_MS;
-/** systemd kills a daemon that has not stopped after 90 s, and its router may have waited for a minute. */
+/** systemd kills a daemon that has not stopped after two minutes, and its router may have waited for a minute. */
 const LAST_ROUND_LIMIT_MS = 15 * SECOND_MS;
 /** The engine may start later than this daemon. */
 const LIST_RETRY = { firstMs: SECOND_MS, limitMs: 5 * MINUTE_MS };
