@@ -18,8 +18,7 @@ import type { Architecture } from "../core/host-facts.js";
 
 /** Node.js 26 is supported until April 2029. CONTRIBUTING.md says how to change the release. */
 export const NODE_RELEASE = "v26.15.1";
-/** As `engines` in `package.json`. */
-const NODE_MAJOR_MIN = 26;
+const NODE_MAJOR_MIN = Number.parseInt(NODE_RELEASE.slice("v".length));
 
 /** The checksums are those of the release's `SHASUMS256.txt`; `machine` is the number in ELF files. */
 const BUILDS: Readonly<Record<Architecture, { name: string; machine: number; sha256: string }>> = {
