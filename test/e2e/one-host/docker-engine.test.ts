@@ -250,9 +250,13 @@ describeWithEngine("a container task", () => {
       { Protocol: "tcp", TargetPort: 80, PublishedPort: 0, PublishMode: "host" },
     ];
     const running = await launch(run({ Command: ["sleep", "1000"] }, { hostPorts }));
-    expect(running).toMatchObject({
-      ports: [{ protocol: "tcp", targetPort: 80, publishedPort: expect.any(Number) as unknown }],
-    });
+    // Docker may choose another number for IPv6 than for IPv4.
+    const [listed] = await docker.listContainers({ filters: { label: [`skep.task.id=${task}`] } });
+    const chosen = [...new Set(listed?.Ports.map(({ PublicPort }) => PublicPort))];
+    expect(chosen).not.toEqual([]);
+    expect(running.kind === "running" && new Set(running.ports)).toEqual(
+      new Set(chosen.map((publishedPort) => ({ protocol: "tcp", targetPort: 80, publishedPort }))),
+    );
   });
 });
 

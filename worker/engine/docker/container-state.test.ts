@@ -50,6 +50,7 @@ test.each<[string, ContainerInspect, TaskObservation]>([
     "running with ports, listed for IPv4 and IPv6",
     inspect(RUNNING, {
       "80/tcp": [{ HostPort: "8080" }, { HostPort: "8080" }],
+      "81/tcp": [{ HostPort: "32769" }, { HostPort: "32768" }],
       "53/udp": null,
       "9/sctp": [{ HostPort: "9" }],
     }),
@@ -60,6 +61,8 @@ test.each<[string, ContainerInspect, TaskObservation]>([
       health: "none",
       ports: [
         { protocol: "tcp", targetPort: 80, publishedPort: 8080 },
+        { protocol: "tcp", targetPort: 81, publishedPort: 32769 },
+        { protocol: "tcp", targetPort: 81, publishedPort: 32768 },
         { protocol: "sctp", targetPort: 9, publishedPort: 9 },
       ],
     },

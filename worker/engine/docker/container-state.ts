@@ -86,7 +86,8 @@ function healthOf(status: string | undefined): Health {
 }
 
 /**
- * Lists each published port once: the engine lists IPv4 and IPv6 separately, with the same number.
+ * Lists each published port once. The engine lists IPv4 and IPv6 separately, and if it chooses the numbers, they can
+ * differ.
  */
 function portsOf({ NetworkSettings }: ContainerInspect): PublishedPort[] {
   const ports: PublishedPort[] = [];
