@@ -5,8 +5,8 @@ import { hostname } from "node:os";
 import { dirname } from "node:path";
 
 const FOLDERS = (process.env["FOLDERS"] ?? "/data/uploads").split(" ");
-/** Requests that were sent before SIGTERM may still wait to be accepted. */
-const DRAIN_MS = 1_000;
+/** The routers have left the task before SIGTERM, but a request that was sent until then may still wait to be accepted. */
+const DRAIN_MS = 100;
 
 for (const folder of FOLDERS) {
   await mkdir(folder, { recursive: true });
