@@ -41,3 +41,24 @@ test.each<[string, (count: number) => ProbeFailure | undefined, number]>([
   }
   expect(reports).toBe(expected);
 });
+
+/** The times of the first checks of a task that keeps failing in one way. */
+function timesOfChecks(failure: ProbeFailure, count: number): number[] {
+  const tracker = new ReadinessTracker(CHECK, { ...RUNNING, state: "starting" });
+  const times = [0];
+  while (times.length < count) {
+    tracker.failed(failure, times.at(-1)!);
+    times.push(times.at(-1)! + tracker.delayMs);
+  }
+  return times;
+}
+
+test("a starting program is found soon after it has begun to listen", () => {
+  const times = timesOfChecks({ reason: "not-listening", detail: "no" }, 100);
+  for (const [index, atMs] of times.slice(0, -1).entries())
+    expect(times[index + 1]! - atMs).toBeLessThanOrEqual(Math.min(60 + atMs / 10, 1_000));
+});
+
+test("a command, which starts a process, is repeated more rarely", () => {
+  expect(timesOfChecks(FAILURE, 8)).toEqual([0, 50, 150, 350, 750, 1_550, 2_550, 3_550]);
+});

@@ -24,6 +24,8 @@ const NEW_DETAIL_AFTER_MS = 60_000;
  * says.
  */
 const WHILE_STARTING = { firstMs: 50, limitMs: 1_000 };
+/** A refused connection costs the task nothing, and doubled delays would add up to a second to each stop-first outage. */
+const UNTIL_LISTENING = { ...WHILE_STARTING, factor: 1.1 };
 const FAST_CHECKS_MAX = 120;
 
 export class ReadinessTracker {
@@ -45,8 +47,9 @@ export class ReadinessTracker {
 
   /** The time until the next check. */
   get delayMs(): number {
-    const isFast = this.#isStarting && this.#failures < FAST_CHECKS_MAX;
-    return isFast ? backOffMs(WHILE_STARTING, this.#failures) : this.#check.intervalMs;
+    if (!this.#isStarting || this.#failures >= FAST_CHECKS_MAX) return this.#check.intervalMs;
+    const backOff = this.#reason?.name === "not-listening" ? UNTIL_LISTENING : WHILE_STARTING;
+    return backOffMs(backOff, this.#failures);
   }
 
   passed(): void {
