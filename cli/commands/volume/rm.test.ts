@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 
@@ -16,6 +17,13 @@ test("removes several volumes, and goes on after a failure", async () => {
   const { status, stderr, stdout } = await world.skep("volume rm data none log");
   expect([status, stdout, world.copies]).toEqual([1, "data\nlog\n", []]);
   expect(stderr).toContain("volume none not found");
+});
+
+test("names the node that it cannot reach", async () => {
+  world.failure = new UnavailableError("it has no connection to the leader");
+  expect((await world.skep("volume rm data")).stderr).toContain(
+    "on node host1: it has no connection to the leader",
+  );
 });
 
 test("takes the id of a copy for one volume only", async () => {

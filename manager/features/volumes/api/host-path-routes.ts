@@ -18,6 +18,7 @@ import { type Route, route } from "../../../api/route.js";
 import { VOLUME_ACCESS, type VolumesOfNodes } from "../memory.js";
 import { reachableNode, unreportedCopy } from "../operations/core/user-requests/volume-checks.js";
 import { checkHostPaths, checkNewVolume, hostsToAsk, isKnownPath } from "./core/host-paths.js";
+import { namingNode } from "./name-node.js";
 import { untilReported } from "./until-reported.js";
 
 const ANSWER_LIMIT_MS = 15 * SECOND_MS;
@@ -79,7 +80,8 @@ export const hostPathRoutes: readonly Route[] = [
       });
       const labels = seededLabels(stack, queryText(request, "directory") ?? "");
       const volume = { kind: "write", name, slot: "", restoredAt: "", labels } as const;
-      await volumes.write(node.id, volume, request.body as Readable, disconnection(reply));
+      const content = request.body as Readable;
+      await namingNode(node, volumes.write(node.id, volume, content, disconnection(reply)));
       await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
       return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: [] };
     },

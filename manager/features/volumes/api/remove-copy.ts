@@ -22,6 +22,7 @@ import {
   reachableNode,
 } from "../operations/core/user-requests/volume-checks.js";
 import { putVolume } from "../records/write-volumes.js";
+import { namingNode } from "./name-node.js";
 import { untilReported } from "./until-reported.js";
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */
@@ -53,10 +54,11 @@ export async function removeCopy(
   if (copy.Role === "current" && predatesRestoredState(before))
     await writerFor(request, context).update((tx) => expectRemoval(tx, key));
   if (id === undefined || node.description?.VolumeDetails === undefined) {
-    await volumes.remove(node.id, name, signal);
+    await namingNode(node, volumes.remove(node.id, name, signal));
     return;
   }
-  await volumes.carryOut(node.id, { kind: "discard", copy: { name, id } }, { signal });
+  const order = { kind: "discard", copy: { name, id } } as const;
+  await namingNode(node, volumes.carryOut(node.id, order, { signal }));
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
   if (copy.Role === "current" && before !== undefined && hasSnapshots(store.committed, before))
     await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));

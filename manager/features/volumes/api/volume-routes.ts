@@ -29,6 +29,7 @@ import { showVolume, showVolumes } from "./core/show-volumes.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
 import { hostDataRoutes } from "./host-data-routes.js";
 import { hostPathRoutes } from "./host-path-routes.js";
+import { namingNode } from "./name-node.js";
 import { choiceOf, volumeOperationRoutes } from "./operation-routes.js";
 import { removeCopy } from "./remove-copy.js";
 import { untilReported } from "./until-reported.js";
@@ -95,7 +96,8 @@ export const volumeRoutes: readonly Route[] = [
       });
       const unused = queryFlag(request, "unused");
       const signal = disconnection(reply);
-      const content = await volumes.read(node.id, { kind: "read", name, unused }, signal);
+      const order = { kind: "read", name, unused } as const;
+      const content = await namingNode(node, volumes.read(node.id, order, signal));
       reply.headers({ "content-type": VOLUME_ARCHIVE_TYPE });
       return Readable.from(content, { objectMode: false });
     },
@@ -124,7 +126,8 @@ export const volumeRoutes: readonly Route[] = [
       const { warnings, ...volume } = await newVolume(context, request, node);
       const content = request.body as Readable;
       const signal = disconnection(reply);
-      await volumes.write(node.id, { kind: "write", name, ...volume }, content, signal);
+      const order = { kind: "write", name, ...volume } as const;
+      await namingNode(node, volumes.write(node.id, order, content, signal));
       await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
       if (original !== undefined) await addAttributes(context, original, node, signal);
       return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
