@@ -101,6 +101,13 @@ services:
   migrate: { image: ${migration}, depends_on: [db] }
   web: { image: web, depends_on: { migrate: { condition: service_completed_successfully } } }`;
 
+  test("is named as the cause if it outlasts the timeout", async () => {
+    const { stderr } = await shop.deploy(file("db:1", "endless"), "--timeout 10s");
+    expect(stderr).toContain(
+      "The job migrate is still running. Deploy again when it has ended, or give a longer --timeout.",
+    );
+  });
+
   test.each([
     ["replaces it", file("db:1", "once")],
     ["restarts its database", file("db:2", "endless")],

@@ -76,7 +76,7 @@ export function untilMigrated(input: StageInput, name: string): DeploymentStep |
   );
 }
 
-function isRunningJob(view: StoreView, name: string): boolean {
+export function isRunningJob(view: StoreView, name: string): boolean {
   const service = view.serviceByName(name);
   if (service === undefined || presentLifetime(view, service) !== "once") return false;
   // A server may have `restart: "no"` too, but none of its tasks has completed.

@@ -20,7 +20,7 @@ import {
   type StageInput,
   waitedMs,
 } from "./deployment-step.js";
-import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
+import { isRunningJob, liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
 import { withNewLosses } from "./lost-hosts.js";
 import { failedOutages } from "./outages.js";
 import { changedServices, type Stage, type StagedService } from "./stage.js";
@@ -141,7 +141,7 @@ function rowsOf(input: StageInput, rows: readonly ProgressRow[]): OperationRow[]
 }
 
 function failureOf(
-  { operation, plan, seen, state }: StageInput,
+  { operation, plan, seen, state, view }: StageInput,
   services: readonly StagedService[],
   { rows, verdict }: RolloutStep<StagedService>,
 ): DeploymentFailure {
@@ -151,9 +151,14 @@ function failureOf(
   const lines = rows
     .filter(({ id }) => isUnfinished(id) && (changed.has(id) || seen.states.has(id)))
     .map(({ id, text }) => `${shortName(operation.Subject, id)}: ${text}`);
-  if (verdict === "waiting")
-    lines.unshift(`no progress for ${goDuration(state.timeoutMs * NS_PER_MS)}`);
   const unfinished = services.filter(({ name }) => isUnfinished(name));
+  if (verdict === "waiting") {
+    lines.unshift(`no progress for ${goDuration(state.timeoutMs * NS_PER_MS)}`);
+    for (const { name } of unfinished.filter(({ name }) => isRunningJob(view, name)))
+      lines.push(
+        `The job ${shortName(operation.Subject, name)} is still running. Deploy again when it has ended, or give a longer --timeout.`,
+      );
+  }
   // A change may break the services that depend on it.
   const isAffected = ({ dependencies, name }: StagedService): boolean =>
     changed.has(name) || dependencies.some((dependency) => changed.has(dependency.name));
