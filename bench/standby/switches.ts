@@ -6,7 +6,7 @@
  * copies.
  *
  * By timestamps added for one run, the engine's stop and the applications' start take over half of
- * the time. One order for all clones and one for all removals could save at most a sixth.
+ * the time.
  */
 import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";

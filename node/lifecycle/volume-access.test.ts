@@ -148,7 +148,10 @@ test.each<NodeOrder>([
   { ...MOVE, holdId: "h1" },
   { ...MOVE, isPooled: true },
   { kind: "create", copy: COPY, labels: {}, isPooled: true },
-  { kind: "clone", snapshot: { key: "data@db.1", id: "s1" }, copy: COPY, labels: { a: "b" } },
+  {
+    kind: "clone",
+    copies: [{ from: { key: "data@db.1", id: "s1" }, to: COPY, labels: { a: "b" } }],
+  },
   { kind: "snapshot", copies: [{ key: "data", from: COPY, to: MOVE.to }] },
 ])("an order arrives unchanged: %j", async (order) => {
   const orders: unknown[] = [];

@@ -187,8 +187,13 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
       };
     }
     case "clone": {
-      const { copy, labels, snapshot } = order;
-      return { clone: { key: snapshot.key, snapshotId: snapshot.id, copy, labels } };
+      const copies = order.copies.map(({ from, labels, to }) => ({
+        key: from.key,
+        snapshotId: from.id,
+        copy: to,
+        labels,
+      }));
+      return { clone: { copies } };
     }
     case "round":
       return { round: { ...order, nodeId: order.receiverId } };
@@ -248,8 +253,12 @@ function standbyOrderFromWire(
     return { kind: "take-over", revokedBy: takeOver.revokedBy, volumes };
   }
   if (isSet(clone)) {
-    const { copy, key, labels, snapshotId: id } = clone;
-    return { kind: "clone", snapshot: { key, id }, copy: named(copy), labels };
+    const copies = clone.copies.map(({ copy, key, labels, snapshotId: id }) => ({
+      from: { key, id },
+      to: named(copy),
+      labels,
+    }));
+    return { kind: "clone", copies };
   }
   if (!isSet(snapshot)) return undefined;
   const copies = snapshot.copies.map(({ from, key, to }) => ({

@@ -285,6 +285,7 @@ function describeOrder(order: NodeOrder): string {
   if (order.kind === "copy") return `${order.holdId ? "last" : "first"} pass ${order.from.name}`;
   if (order.kind === "hold")
     return `${order.limitMs === "sealed" ? "seal" : "hold"} ${order.names.join()}`;
+  if (order.kind === "clone") return `clone ${order.copies.map(({ to }) => to.name).join()}`;
   if (!("copy" in order)) return order.kind;
   return `${order.kind} ${"holdId" in order ? "held " : ""}${order.copy.name}`;
 }

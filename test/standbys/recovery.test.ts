@@ -15,7 +15,7 @@ import { type Stack, StandbyWorld } from "./standby-world.js";
 const N3 = "n3" as NodeId;
 const ON_N1 = ["db on n1", "web on n1"];
 const ON_N2 = ["db on n2", "web on n2"];
-const STEPS = ["moments on n2", "take-over", "clone a", "clone b"];
+const STEPS = ["moments on n2", "take-over", "clone"];
 const RECOVER = { services: { db: { a: { recover_after: "2m" } } } };
 
 /** The standby has the text `sent`, and the primary `unsent`. */
@@ -292,7 +292,7 @@ describe("a standby that is too old", () => {
 
   test("is not started if the primary returns during the user's command", async () => {
     const site = await lostWithOldStandby();
-    site.world.ports.during("clone b", () => site.bringBack("n1"));
+    site.world.ports.during("clone", () => site.bringBack("n1"));
     expect(await site.world.run("revert", { fromStandby: true })).toContain("has returned in time");
     expect(site.world.disks).toEqual(["n1 a=unsent", "n1 b=unsent"]);
     await expect(site.world.begin("revert", { fromStandby: true })).rejects.toThrow(

@@ -147,12 +147,13 @@ export class StandbyWorld {
         return onMoments?.(this.pools.round(node, order));
       case "take-over":
         return onMoments?.(await this.pools.takeOver(node, order, signal));
-      case "clone": {
-        const { copy, labels, snapshot } = order;
-        if (ports.find(node, copy.name)) return;
-        const text = this.pools.contentOf(node, snapshot);
-        return void ports.disks.push({ node, ...copy, text, labels, isPooled: true });
-      }
+      case "clone":
+        for (const { from, labels, to } of order.copies) {
+          if (ports.find(node, to.name)) continue;
+          const text = this.pools.contentOf(node, from);
+          ports.disks.push({ node, ...to, text, labels, isPooled: true });
+        }
+        return;
       case "snapshot":
         for (const { from, to } of order.copies) {
           const original = ports.find(node, from.name);

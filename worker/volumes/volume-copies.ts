@@ -142,9 +142,10 @@ export class VolumeCopies {
     await this.#options.list.refresh(signal);
   }
 
-  async #clone({ copy, labels, snapshot }: CloneOrder, signal: AbortSignal): Promise<void> {
-    await this.#options.pool.copies.clone(snapshot, { ...copy, labels }, signal);
-    await this.#require(copy, signal);
+  async #clone({ copies }: CloneOrder, signal: AbortSignal): Promise<void> {
+    await this.#options.pool.copies.clone(copies, signal);
+    const all = await this.#all(signal);
+    for (const { to } of copies) required(all, to);
   }
 
   async #snapshot({ copies }: SnapshotOrder, signal: AbortSignal): Promise<void> {
@@ -310,7 +311,8 @@ export class VolumeCopies {
 
 /** A snapshot only reads its originals, so it ends no other order for them. */
 function copyIdsOf(order: DiskOrder | PoolOrder): string[] {
-  if (order.kind === "snapshot") return order.copies.map(({ to }) => to.id);
+  if (order.kind === "clone" || order.kind === "snapshot")
+    return order.copies.map(({ to }) => to.id);
   return order.kind === "copy" ? [order.from.id, order.to.id] : [order.copy.id];
 }
 

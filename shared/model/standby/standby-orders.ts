@@ -50,12 +50,14 @@ export interface TakeOverOrder {
   readonly volumes: readonly Required<Pick<MomentVolume, "copyId" | "key" | "leaseId">>[];
 }
 
-/** Makes a new pooled copy with the content of a snapshot of this node. It is durable when the order ends. */
+/** Makes new pooled copies with the content of snapshots of this node. They are durable when the order ends. */
 export interface CloneOrder {
   readonly kind: "clone";
-  readonly snapshot: SnapshotName;
-  readonly copy: CopyName;
-  readonly labels: Readonly<Record<string, string>>;
+  readonly copies: readonly {
+    readonly from: SnapshotName;
+    readonly to: CopyName;
+    readonly labels: Readonly<Record<string, string>>;
+  }[];
 }
 
 /** Removes the node's snapshots of a volume. It is refused while the node's assignments replicate that volume. */

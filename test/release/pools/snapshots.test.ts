@@ -105,7 +105,7 @@ while True: signal.pause()`;
           await standby.receive(snapshot, await primary.streamOf(snapshot, previous[index]));
         for (const host of [primary, standby]) await host.pool.snapshots.remove(previous, signal);
         previous = moment;
-        const clones = [await standby.clone(moment[0]!), await standby.clone(moment[1]!)];
+        const clones = await standby.cloneAll(moment);
         const [verdict, last] = (await standby.inside(clones, CHECK)).split("\n");
         expect(verdict).toBe("ok");
         rows.push(Number(last));

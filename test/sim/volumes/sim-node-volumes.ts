@@ -83,7 +83,8 @@ async function inPool(call: Call, order: StandbyOrder): Promise<NodeMoments | un
         standby.daemon.rounds.carryOut(order, () => undefined, signal),
       );
     case "clone":
-      clone(order.copy, { content: standby.contentOf(order.snapshot), labels: order.labels });
+      for (const { from, labels, to } of order.copies)
+        clone(to, { content: standby.contentOf(from), labels });
       break;
     case "snapshot":
       for (const { from, to } of order.copies) clone(to, existing(host, from));

@@ -16,6 +16,7 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import type { Labels } from "../../../shared/model/settings/setting.js";
 import type { SnapshotName } from "../../../shared/model/standby/moment.js";
+import type { CloneOrder } from "../../../shared/model/standby/standby-orders.js";
 import type { CopyName } from "../../../shared/model/volumes/copy-name.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -71,19 +72,17 @@ export class PooledCopies {
     }, signal);
   }
 
-  /** Creates a copy with the content of a snapshot, unless it exists. A recovery needs this also in a full pool. */
-  async clone(snapshot: SnapshotName, copy: NewCopy, signal: AbortSignal): Promise<void> {
-    const missing = new FailedPreconditionError(
-      `this node does not have the snapshot ${snapshot.id} of volume ${snapshot.key}`,
-    );
-    if (!this.#options.mount.exists) throw missing;
-    const words = ["clone", escapeName(copy.id), snapshotPath(snapshot)];
+  /** Creates copies with the content of snapshots, unless they exist. A recovery needs this also in a full pool. */
+  async clone(clones: CloneOrder["copies"], signal: AbortSignal): Promise<void> {
+    if (!this.#options.mount.exists) checkSnapshots(clones, []);
+    const copies = clones.map(({ labels, to }) => ({ ...to, labels }));
     await this.#change(async (pool) => {
-      await this.#add(pool, [copy], async () => {
-        const { snapshots } = await readContent(pool, "list");
-        if (!snapshots.some(({ id, key }) => id === snapshot.id && key === snapshot.key))
-          throw missing;
-        await pool.run({ purpose: `clone a snapshot of volume ${snapshot.key}`, words });
+      await this.#add(pool, copies, async () => {
+        checkSnapshots(clones, (await readContent(pool, "list")).snapshots);
+        for (const { from, to } of clones) {
+          const words = ["clone", escapeName(to.id), snapshotPath(from)];
+          await pool.run({ purpose: `clone a snapshot of volume ${from.key}`, words });
+        }
       });
     }, signal);
   }
@@ -236,6 +235,14 @@ export class PooledCopies {
     const copies = await localCopies(this.#options.engine.client, uncancelled());
     return copies.filter(({ pooled }) => pooled?.poolUuid === uuid);
   }
+}
+
+function checkSnapshots(clones: CloneOrder["copies"], present: readonly SnapshotName[]): void {
+  for (const { from } of clones)
+    if (!present.some(({ id, key }) => id === from.id && key === from.key))
+      throw new FailedPreconditionError(
+        `this node does not have the snapshot ${from.id} of volume ${from.key}`,
+      );
 }
 
 async function readMarks(pool: AttachedPool): Promise<Marks> {

@@ -129,9 +129,13 @@ export class PoolHost {
   }
 
   async clone(snapshot: SnapshotName): Promise<CopyName> {
-    const copy = newCopy();
-    await this.order({ kind: "clone", snapshot, copy, labels: {} });
-    return copy;
+    return (await this.cloneAll([snapshot]))[0]!;
+  }
+
+  async cloneAll(snapshots: readonly SnapshotName[]): Promise<CopyName[]> {
+    const copies = snapshots.map((from) => ({ from, to: newCopy(), labels: {} }));
+    await this.order({ kind: "clone", copies });
+    return copies.map(({ to }) => to);
   }
 
   async take(copy: CopyName, previous?: SnapshotName, key = "data@db.1"): Promise<SnapshotName> {

@@ -98,25 +98,27 @@ function sendRound(run: RunWithParts, { holdId, name, parts, primaryId }: Round)
   return untilConnected(run, primaryId) ?? perform(run, name, orderEffect(primaryId, order), text);
 }
 
+/** The services wait meanwhile, so one order makes all clones. */
 function cloneMoment(
   run: RunWithParts,
   parts: readonly Part[],
   moment: ReceivedMoment | undefined,
 ): Step | undefined {
   const { nodeId, view } = run;
-  return firstStep(parts, (part) => {
+  if (parts.length === 0) return undefined;
+  const copies = parts.map((part) => {
     const { copyId, formerId, key } = part;
     const { snapshotId } =
       moment?.volumes.find((volume) => volume.key === key && volume.copyId === formerId) ??
       fail(`the node has no snapshot of the current copy of ${key}`);
-    const effect = orderEffect(nodeId, {
-      kind: "clone",
-      snapshot: { key, id: snapshotId },
-      copy: { name: copyOfPart(view, part).name, id: copyId },
+    return {
+      from: { key, id: snapshotId },
+      to: { name: copyOfPart(view, part).name, id: copyId },
       labels: labelsOfCopy(run, volumeOf(view, key)),
-    });
-    return perform(run, `clone ${key}`, effect);
+    };
   });
+  const name = `clone ${parts.map(({ key }) => key).join()}`;
+  return perform(run, name, orderEffect(nodeId, { kind: "clone", copies }));
 }
 
 /** The parts that rounds bring, by their primary. */
