@@ -28,12 +28,14 @@ export interface Absence extends Span {
 /** A fault of hosts, from its beginning until its end. */
 export interface HostFault extends Span {
   readonly hosts: readonly string[];
-  /** What it does to the tasks that have a standby. `restart`: they go on until its end. */
+  /** What it does to the tasks that have a standby. `restart`: they go on until `endingMs`. */
   readonly tasks: "lost" | "shut down" | "restart" | "go on";
   /** It takes only `skepd`, and the routers of its hosts go on. */
   readonly stopsSkepd: boolean;
   /** When the first of its nodes was down, if the observer has seen that. */
   readonly downMs: number | undefined;
+  /** When its end began. An engine that starts first stops its containers, which can take their grace period. */
+  readonly endingMs: number;
   readonly recoveredMs: number;
 }
 

@@ -35,7 +35,7 @@ function outagesOfPrimary(fault: HostFault, evidence: Evidence): Span[] {
 /** The moments from which the task is lost. One that goes on is fenced only once its node is down. */
 function lossTimes(fault: HostFault, evidence: Evidence): number[] {
   const { requests, takeovers } = evidence;
-  const { downMs, fromMs, tasks, untilMs } = fault;
+  const { downMs, endingMs, fromMs, tasks, untilMs } = fault;
   if (tasks === "lost") return [fromMs];
   if (tasks === "shut down") {
     // A shutdown waits for its router's drain delay, and the task serves on meanwhile.
@@ -46,8 +46,9 @@ function lossTimes(fault: HostFault, evidence: Evidence): number[] {
   }
   const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);
   // The observer misses a node that is down only just before the fault ends.
-  if (wasTakenOver) return [downMs ?? untilMs];
-  return [downMs, tasks === "restart" ? untilMs : undefined].filter((atMs) => atMs !== undefined);
+  const fencedMs = wasTakenOver ? (downMs ?? untilMs) : downMs;
+  const isRestarted = tasks === "restart" && (!wasTakenOver || endingMs < (fencedMs ?? Infinity));
+  return [fencedMs, isRestarted ? endingMs : undefined].filter((atMs) => atMs !== undefined);
 }
 
 /** A takeover needs a quorum of managers, and an active standby with a moment of the current copy. */

@@ -40,6 +40,7 @@ function addFault(evidence: Evidence, changes: Partial<HostFault> = {}) {
     tasks: "lost",
     stopsSkepd: false,
     downMs: undefined,
+    endingMs: FAULT_END_MS,
     ...span,
     ...changes,
   };
@@ -161,6 +162,13 @@ describe("visitors of the notes", () => {
     expect(isExcused(addFault(withNotes(200), { tasks: "go on", downMs }))).toBe(false);
     const takenOver = withNotes(STANDBY_MS - 400, downMs);
     expect(isExcused(addFault(takenOver, { tasks: "go on", downMs }))).toBe(true);
+  });
+
+  test("are served soon after their engine has begun to start, which ends their task", () => {
+    const endingMs = FAULT_MS + 3_000;
+    const restart = { tasks: "restart", endingMs, untilMs: endingMs + 9_000 } as const;
+    expect(isExcused(addFault(withNotes(STANDBY_MS - 400, endingMs), restart))).toBe(true);
+    expect(isExcused(addFault(withNotes(STANDBY_MS + 400, endingMs), restart))).toBe(false);
   });
 
   test.each([

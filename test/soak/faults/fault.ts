@@ -100,7 +100,7 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   span.untilMs = Date.now();
   const { absence: cause = "fault", tasks = fault.keepsContainers ? "go on" : "lost" } = fault;
   for (const name of absent) evidence.absences.push({ ...span, cause, host: name });
-  const effects = { tasks, stopsSkepd: fault.stopsSkepd ?? false, downMs };
+  const effects = { tasks, stopsSkepd: fault.stopsSkepd ?? false, downMs, endingMs: end.fromMs };
   if (absent.length > 0)
     evidence.hostFaults.push({ ...whole, ...effects, hosts: absent, recoveredMs: span.untilMs });
 
