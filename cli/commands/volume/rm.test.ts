@@ -42,6 +42,21 @@ test("refuses the copy of a running task without asking the node, until the task
   expect((await world.skep("volume rm data")).status).toBe(0);
 });
 
+test("removes a kept copy during a backup, which needs only the current one", async () => {
+  await world.addRepository();
+  await world.skep("service update --detach --label-add skep.backup.data.schedule=@daily db");
+  await world.addCopy("data", "former01", "host1", { replacedAtMs: 1 });
+  const seen: unknown[] = [];
+  const remove = async (): Promise<void> => {
+    for (const name of ["data", "data.kept-former01"])
+      seen.push((await world.skep(`volume rm ${name}`)).status);
+    seen.push((await world.skep("volume ls")).stdout.includes("former01"));
+    await world.end("completed", "it is stored");
+  };
+  await world.skep("backup run data", { steps: [remove] });
+  expect(seen).toEqual([1, 0, false]);
+});
+
 test("names a verification that is in the way, as does the report of its failure", async () => {
   await world.addRepository();
   let refusal = "";

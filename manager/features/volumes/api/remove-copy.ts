@@ -7,7 +7,11 @@ import type { Volume } from "../../../../shared/records/volume.js";
 import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { idempotent } from "../../../api/request-input.js";
-import { findVolume, volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  findVolume,
+  operationOf,
+  volumesNamed,
+} from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { nodesWithSnapshots } from "../../../scheduling/volumes/core/model/snapshot-holders.js";
 import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -60,14 +64,29 @@ export async function removeCopy(
   const order = { kind: "discard", copy: { name, id } } as const;
   await namingNode(node, volumes.carryOut(node.id, order, { signal }));
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
+  if (isBesideBackup(store.committed, copy))
+    await writerFor(request, context).update((tx) => dropKeptCopy(tx, key, id));
   if (copy.Role === "current" && before !== undefined && hasSnapshots(store.committed, before))
     await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
 }
 
 function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
   const copy = copyToAccess(view, choice, "remove");
-  checkIdle(view, copy.Key ?? choice.volume);
+  if (!isBesideBackup(view, copy)) checkIdle(view, copy.Key ?? choice.volume);
   return copy;
+}
+
+/** A backup reads only the current copy. It begins by its schedule, and may take hours. */
+function isBesideBackup(view: StoreView, { Key = "", Role }: ClusterVolume): boolean {
+  return Role === "kept" && operationOf(view, Key)?.operation === "backup";
+}
+
+/** The record of a volume follows the nodes' reports only when its operation has ended. */
+function dropKeptCopy(tx: Transaction, key: string, copyId: string): void {
+  const volume = findVolume(tx.view, key);
+  if (volume === undefined) return;
+  const copies = volume.copies.filter(({ id, role }) => id !== copyId || role !== "kept");
+  putVolume(tx, { ...volume, copies });
 }
 
 function predatesRestoredState(volume: Volume | undefined): boolean {
