@@ -42,6 +42,8 @@ export class VolumeApi {
   api!: ApiFixture;
   readonly orders: NodeOrder[] = [];
   failure: Error | undefined;
+  /** The agents of these hosts report only the names of their volumes, as in release 0.3.0. */
+  readonly hostsWithoutDetails = new Set<string>();
   #reported: Reported[] = [];
 
   static async start(): Promise<VolumeApi> {
@@ -137,7 +139,12 @@ export class VolumeApi {
   #nodes(): VolumesOfNodes {
     return {
       read: (host, { name }) => Promise.reject(new NotFoundError("volume", `${host}/${name}`)),
-      remove: (_host, name) => Promise.reject(new NotFoundError("volume", name)),
+      remove: async (host, name) => {
+        const removed = this.#reported.find((copy) => copy.host === host && copy.name === name);
+        if (removed === undefined) throw new NotFoundError("volume", name);
+        this.#reported = this.#reported.filter((copy) => copy !== removed);
+        await this.api.store.update((tx) => this.#report(tx));
+      },
       write: async (host, { name, slot }, content) => {
         await buffer(content);
         this.#reported.push({ host, name, slot, id: "archived" });
@@ -154,12 +161,11 @@ export class VolumeApi {
   }
 
   #report(tx: Transaction): void {
-    for (const { id } of tx.view.nodes().filter((node) => HOSTS.includes(node.id)))
-      reportVolumes(
-        tx,
-        id,
-        this.#reported.filter(({ host }) => host === id),
-      );
+    for (const { id } of tx.view.nodes().filter((node) => HOSTS.includes(node.id))) {
+      const own = this.#reported.filter(({ host }) => host === id);
+      if (this.hostsWithoutDetails.has(id)) reportNames(tx, id, own);
+      else reportVolumes(tx, id, own);
+    }
   }
 }
 
@@ -178,5 +184,13 @@ export function reportVolumes(
       own.map(({ id, name }) => [name, { ID: id, Labels: {}, Options: {} }]),
     ),
   };
+  tx.apply({ kind: "observe-node", nodeId, status: node.status, description });
+}
+
+function reportNames(tx: Transaction, nodeId: NodeId, own: readonly Reported[]): void {
+  const node = tx.view.node(nodeId)!;
+  const { VolumeDetails: _details, ...rest } = node.description ?? {};
+  const Volumes = Object.fromEntries(own.map(({ name, slot }) => [name, slot]));
+  const description = { ...rest, Volumes };
   tx.apply({ kind: "observe-node", nodeId, status: node.status, description });
 }

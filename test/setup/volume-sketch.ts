@@ -26,6 +26,8 @@ export interface VolumeSketch {
   readonly stored?: readonly Volume[];
   /** The keys of the volumes that are in an operation. */
   readonly busy?: readonly string[];
+  /** The keys in `busy` whose operation is a backup. */
+  readonly backingUp?: readonly string[];
 }
 
 export interface SlotTask {
@@ -72,6 +74,7 @@ export async function buildSketch(
     reports,
     services: view.services(),
     busyKeys: new Set(sketch.busy),
+    backingUpKeys: new Set(sketch.backingUp),
     verifyingKeys: new Set<string>(),
   };
   return { view, input };

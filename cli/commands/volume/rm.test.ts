@@ -57,6 +57,24 @@ test("removes a kept copy during a backup, which needs only the current one", as
   expect(seen).toEqual([1, 0, false]);
 });
 
+test("removes a kept copy during a backup also from an agent that reports only names", async () => {
+  await world.addRepository();
+  await world.skep("service update --detach --label-add skep.backup.data.schedule=@daily db");
+  world.hostsWithoutDetails.add("host2");
+  await world.addCopy("data", "former01", "host2", { name: "data", replacedAtMs: 1 });
+  const seen: unknown[] = [];
+  const isListed = async () => (await world.skep("volume ls")).stdout.includes("host2");
+  const remove = async (): Promise<void> => {
+    seen.push(await isListed());
+    seen.push((await world.skep("volume rm --node host2 data")).status);
+    seen.push(await isListed());
+    await world.end("completed", "it is stored");
+  };
+  await world.skep("backup run data", { steps: [remove] });
+  expect(seen).toEqual([true, 0, false]);
+  expect([world.orders, world.copies]).toEqual([[], ["present1", "present2"]]);
+});
+
 test("names a verification that is in the way, as does the report of its failure", async () => {
   await world.addRepository();
   let refusal = "";

@@ -64,8 +64,6 @@ export async function removeCopy(
   const order = { kind: "discard", copy: { name, id } } as const;
   await namingNode(node, volumes.carryOut(node.id, order, { signal }));
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
-  if (isBesideBackup(store.committed, copy))
-    await writerFor(request, context).update((tx) => dropKeptCopy(tx, key, id));
   if (copy.Role === "current" && before !== undefined && hasSnapshots(store.committed, before))
     await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
 }
@@ -79,14 +77,6 @@ function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
 /** A backup reads only the current copy. It begins by its schedule, and may take hours. */
 function isBesideBackup(view: StoreView, { Key = "", Role }: ClusterVolume): boolean {
   return Role === "kept" && operationOf(view, Key)?.operation === "backup";
-}
-
-/** The record of a volume follows the nodes' reports only when its operation has ended. */
-function dropKeptCopy(tx: Transaction, key: string, copyId: string): void {
-  const volume = findVolume(tx.view, key);
-  if (volume === undefined) return;
-  const copies = volume.copies.filter(({ id, role }) => id !== copyId || role !== "kept");
-  putVolume(tx, { ...volume, copies });
 }
 
 function predatesRestoredState(volume: Volume | undefined): boolean {

@@ -278,6 +278,7 @@ export class VolumeIndex implements StateIndex {
     const records = takeOverEarlierRelease(view, name, this.stored(name));
     const operations = this.operations().filter(({ epoch }) => epoch === epochOf(view));
     const blocking = operations.filter((operation) => !isAutomatic(operation));
+    const backups = blocking.filter(({ operation }) => operation === "backup");
     const verifications = operations.filter(isAutomatic);
     return {
       name,
@@ -288,6 +289,7 @@ export class VolumeIndex implements StateIndex {
         .map((service) => distributedPolicy(view, service, name))
         .find((policy) => policy !== undefined),
       busyKeys: new Set(blocking.flatMap(({ volumes }) => volumes)),
+      backingUpKeys: new Set(backups.flatMap(({ volumes }) => volumes)),
       verifyingKeys: new Set(verifications.flatMap(({ volumes }) => volumes)),
       ...(this.#askingForStandby.size > 0 && {
         volumesOfSlot: (slot: string) => this.#storedOf(this.keysOfSlot(slot)),

@@ -23,6 +23,8 @@ export interface VolumeInput {
   readonly distributedPolicy?: Volume["policy"];
   /** The keys of the volumes that are in an operation, which alone changes their current copies. */
   readonly busyKeys: ReadonlySet<string>;
+  /** The keys in `busyKeys` whose operation is a backup, which uses no kept copy. */
+  readonly backingUpKeys: ReadonlySet<string>;
   /** The keys of the volumes in an automatic verification, which concerns only their scratch copies. */
   readonly verifyingKeys: ReadonlySet<string>;
   /** The stored volumes of any name that have the slot. Absent if no service of the cluster asks for a standby. */

@@ -4,7 +4,7 @@ import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js
 import { keptName } from "../model/copy-names.js";
 import { userOfSlot } from "../model/mounts.js";
 import { isProvisional, type Report } from "../model/reports.js";
-import { asReplaced, nodesWithMoment } from "../model/volume-state.js";
+import { asReplaced, currentCopy, nodesWithMoment } from "../model/volume-state.js";
 import type { Draft, DraftVolume } from "./draft.js";
 import { matchReports } from "./match-reports.js";
 
@@ -53,9 +53,9 @@ function followUnreported(
   copy: VolumeCopy,
 ): VolumeCopy | undefined {
   const { view, volumeOnNode } = draft;
-  // Rule 1c. An operation enters a copy in the record before it creates it.
+  // Rule 1c.
   const hasListOfVolumes = view.node(copy.nodeId)?.description?.Volumes !== undefined;
-  if (!hasListOfVolumes || isInOperation(draft, volume, copy)) return copy;
+  if (!hasListOfVolumes || staysForOperation(draft, volume, copy)) return copy;
 
   if (copy.name === volume.name && !volumeOnNode.has(copy.nodeId))
     volumeOnNode.set(copy.nodeId, volume);
@@ -72,6 +72,14 @@ function followUnreported(
   // Rule 1e.
   volume.removedCopies.push(copy);
   return undefined;
+}
+
+/** An operation enters a copy in the record before it creates it, and may return to a kept copy. A backup uses no kept copy. */
+function staysForOperation(draft: Draft, volume: Volume, copy: VolumeCopy): boolean {
+  if (copy.role !== "kept" || !draft.input.backingUpKeys.has(volume.key))
+    return isInOperation(draft, volume, copy);
+  // Rule 3f must see this removal, and applies only when the backup has ended.
+  return copy.name === volume.name && currentCopy(volume) === undefined;
 }
 
 function isInOperation(draft: Draft, volume: Volume, copy: VolumeCopy): boolean {

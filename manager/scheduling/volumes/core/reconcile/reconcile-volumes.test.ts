@@ -22,6 +22,12 @@ const TWO_REPLICAS = [DB_ON_N1, SECOND_ON_N2];
 const TWO_SPARES = record("data", ["db.1"], [kept("a", "n1"), kept("b", "n2")]);
 const TWO_FOR_ONE_SLOT = { n1: disk("a", { slot: "db.1" }), n2: disk("b", { slot: "db.1" }) };
 const WITH_BACKUPS = { backups: { ...NO_BACKUPS, lastGoodMs: 1 } };
+const WITH_KEPT = record(
+  "data",
+  ["db.1"],
+  [current("a", "n1"), kept("b", "n2", { replacedAtMs: 1 })],
+);
+const IN_BACKUP = { busy: ["data"], backingUp: ["data"] };
 /** The record was written in another epoch than the cluster's. */
 const RESTORED_STATE = { epoch: -1 };
 /** The slot has used a new copy on n2, which is not recorded yet. The host of its former copy has joined again. */
@@ -60,6 +66,41 @@ const CASES: [rule: string, sketch: VolumeSketch, records: string[]][] = [
     "1c: an unreported copy stays during an operation",
     { nodes: { n1: {} }, stored: [DB_ON_N1], busy: ["data"] },
     ["data [db.1] a@n1 current"],
+  ],
+  [
+    "1c: an unreported kept copy stays during an operation that may return to it",
+    { nodes: { n1: disk("a"), n2: {} }, stored: [WITH_KEPT], busy: ["data"] },
+    ["data [db.1] a@n1 current, b@n2 kept"],
+  ],
+  [
+    "1c: a backup does not hold an unreported kept copy in the record",
+    { nodes: { n1: disk("a"), n2: {} }, stored: [WITH_KEPT], ...IN_BACKUP },
+    ["data [db.1] a@n1 current"],
+  ],
+  [
+    "1c: the kept copy of a removed node stays during a backup",
+    { nodes: { n1: disk("a") }, stored: [WITH_KEPT], ...IN_BACKUP },
+    ["data [db.1] a@n1 current, b@n2 kept"],
+  ],
+  [
+    "1c: the current copy and a scratch copy stay during a backup",
+    {
+      nodes: { n1: {} },
+      stored: [
+        record(
+          "data",
+          ["db.1"],
+          [current("a", "n1"), current("b", "n1", { role: "scratch", name: "data.scratch-b" })],
+        ),
+      ],
+      ...IN_BACKUP,
+    },
+    ["data [db.1] a@n1 current, b@n1 scratch"],
+  ],
+  [
+    "1c: without a current copy, a removed spare stays during a backup, so that 3f applies later",
+    { nodes: { n1: disk("a"), n2: {} }, stored: [TWO_SPARES], ...IN_BACKUP },
+    ["data [db.1] a@n1 spare, b@n2 spare"],
   ],
   [
     "1d: in a restored state, an unreported current copy is missing",
