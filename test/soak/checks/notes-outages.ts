@@ -45,10 +45,20 @@ function lossTimes(fault: HostFault, evidence: Evidence): number[] {
     return [Math.max(fromMs, stop?.fromMs ?? fromMs)];
   }
   const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);
-  // The observer misses a node that is down only just before the fault ends.
-  const fencedMs = wasTakenOver ? (downMs ?? untilMs) : downMs;
-  const isRestarted = tasks === "restart" && (!wasTakenOver || endingMs < (fencedMs ?? Infinity));
-  return [fencedMs, isRestarted ? endingMs : undefined].filter((atMs) => atMs !== undefined);
+  if (wasTakenOver) {
+    // The observer misses a node that is down only just before the fault ends.
+    const fencedMs = downMs ?? untilMs;
+    // An engine that starts before the task is fenced stops the task first.
+    if (tasks === "restart" && endingMs < fencedMs) return [fencedMs, endingMs];
+    // A later start of the engine does not count, because the standby takes the task's place.
+    return [fencedMs];
+  }
+  const times: number[] = [];
+  // A node that is down has its task fenced, also if no takeover follows.
+  if (downMs !== undefined) times.push(downMs);
+  // Without a takeover the task is still on its host, whose engine stops it when it starts.
+  if (tasks === "restart") times.push(endingMs);
+  return times;
 }
 
 /** A takeover needs a quorum of managers, and an active standby with a moment of the current copy. */

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { Evidence, type HostFault, type Placement } from "../evidence.js";
 import { FAILOVER_MS, LOSS_MS, MAX_AGE_MS, RECOVERY_MS, STANDBY_MS, SWITCH_MS } from "../limits.js";
 import { NOTES_VOLUMES } from "../site/stacks.js";
+import { timesForTakeover } from "./notes-outages.js";
 import { timesWithoutStandby, unexcusedRestarts } from "./standby.js";
 import { lossesIn } from "./stored-data.js";
 import { flawsOf } from "./takeovers.js";
@@ -93,6 +94,33 @@ describe("a takeover", () => {
     const evidence = lostHost();
     evidence.absences.push({ cause: "fault", host, fromMs: 0, untilMs: FAULT_MS - 1_000 });
     expect(addTakeover(evidence, lostSince(lossMs)).losses()).toHaveLength(findings);
+  });
+
+  const EARLY_MS = FAULT_MS + 2_000;
+  const LATE_MS = FAULT_MS + 6_000;
+  test.each<[when: string, fault: Partial<HostFault>, expectedMs: number[]]>([
+    ["its node is down", { tasks: "go on", downMs: LATE_MS, endingMs: EARLY_MS }, [LATE_MS]],
+    ["the fault ends, if its node was never seen down", { tasks: "go on" }, [FAULT_END_MS]],
+    [
+      "its node is down, and not again when its engine starts later",
+      { tasks: "restart", downMs: EARLY_MS, endingMs: LATE_MS },
+      [EARLY_MS],
+    ],
+    [
+      "its node is down, and also when its engine starts earlier",
+      { tasks: "restart", downMs: LATE_MS, endingMs: EARLY_MS },
+      [LATE_MS, EARLY_MS],
+    ],
+    [
+      "the fault ends, and also when its engine starts, if its node was never seen down",
+      { tasks: "restart", endingMs: EARLY_MS },
+      [FAULT_END_MS, EARLY_MS],
+    ],
+  ])("of a task that outlasts its daemon is timed from when %s", (_when, fault, expectedMs) => {
+    const evidence = lostHost(fault);
+    addTakeover(evidence, () => false);
+    const times = timesForTakeover(evidence.hostFaults[0]!, evidence);
+    expect(times.map(({ fromMs }) => fromMs)).toEqual(expectedMs);
   });
 
   test("needs an absence of the primary", () => {
