@@ -160,6 +160,11 @@ export class AgentConnection {
       this.send({ kind: "prefetch", request });
   }
 
+  /** The node must have a pool, because agents up to release 0.5.0 refuse this message. */
+  prefetchNetwork(networkId: string): void {
+    if (this.#sending !== "not-yet") this.send({ kind: "prefetch-network", networkId });
+  }
+
   /** @throws FailedPreconditionError */
   connectAgent(purpose: StreamPurpose, { streamId, address }: StreamTarget): void {
     if (!this.#options.accepts.includes(purpose))

@@ -37,12 +37,12 @@ import {
   isSameHistory,
   receiveHello,
 } from "./handshake.js";
-import { ImagePrefetcher } from "./image-prefetcher.js";
 import { Liveness } from "./liveness/core/liveness.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./liveness/node-monitor.js";
 import { NodeProber, type NodeProberOptions } from "./liveness/node-prober.js";
 import { NodeWriter, type NodeWriterOptions } from "./liveness/node-writer.js";
 import { PoolPublisher } from "./pool-publisher.js";
+import { Prefetcher } from "./prefetcher.js";
 import type { Publisher, PublisherOptions } from "./publisher.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
@@ -73,7 +73,7 @@ export class DispatcherTerm {
   readonly #liveness: Liveness;
   readonly #monitor: NodeMonitor;
   readonly #prober: NodeProber;
-  readonly #prefetcher: ImagePrefetcher;
+  readonly #prefetcher: Prefetcher;
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
@@ -103,7 +103,7 @@ export class DispatcherTerm {
     const prober = new NodeProber({ ...options, liveness, sessions: this.#connections });
     this.#prober = prober;
     this.#monitor = new NodeMonitor({ ...options, liveness, nodeWriter, prober, onLost });
-    this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
+    this.#prefetcher = new Prefetcher({ ...options, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
     const addressOf = (nodeId: NodeId): string => prober.locate(nodeId)?.address ?? "";

@@ -107,6 +107,8 @@ export type ManagerMessage =
   | ({ readonly kind: "connect-volume" } & StreamTarget)
   /** An update will replace a task of the node next. Only sent to agents that accept it. */
   | { readonly kind: "prefetch"; readonly request: ImageRequest }
+  /** The node is a standby of a service on the network. Only sent to nodes with a pool. */
+  | { readonly kind: "prefetch-network"; readonly networkId: string }
   /** A `RouteTable`, serialized once for all routers. Only sent to nodes that have one. */
   | { readonly kind: "routes"; readonly tableJson: string }
   /** Answered with `probe-result`. Only sent to agents that accept it. */

@@ -172,6 +172,7 @@ const DOWN: {
   readonly [Kind in ManagerMessage["kind"]]: readonly Extract<ManagerMessage, { kind: Kind }>[];
 } = {
   routes: [{ kind: "routes", tableJson: '{"sequence":7}' }],
+  "prefetch-network": [{ kind: "prefetch-network", networkId: "front" }],
   prefetch: [
     { kind: "prefetch", request: { image: "web:2", revision: "s/2", auths: ["{}"] } },
     {

@@ -202,6 +202,8 @@ function managerMessageToWire(
       const { platform = "", pull = "" } = message.request;
       return { prefetch: { ...message.request, platform, pull } };
     }
+    case "prefetch-network":
+      return { prefetchNetworkId: message.networkId };
     case "routes":
       return { routeTableJson: message.tableJson };
     case "probe":
@@ -249,6 +251,8 @@ function managerMessageFromWire(
     const request = { ...rest, ...(platform !== "" && { platform }), ...(pull !== "" && { pull }) };
     return { kind: "prefetch", request };
   }
+  if (isSet(wire.prefetchNetworkId))
+    return { kind: "prefetch-network", networkId: wire.prefetchNetworkId };
   if (isSet(wire.probe)) return { kind: "probe", ...probeFromWire(wire.probe) };
   if (isSet(wire.routeTableJson)) return { kind: "routes", tableJson: wire.routeTableJson };
   if (isSet(wire.trust)) return { kind: "trust", ...wire.trust };

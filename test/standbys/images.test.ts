@@ -1,7 +1,7 @@
 /** A standby pulls the images of its services before it has to start them. */
 import { expect, test } from "vitest";
 
-import { ImagePrefetcher } from "../../manager/dispatcher/image-prefetcher.js";
+import { Prefetcher } from "../../manager/dispatcher/prefetcher.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import { sampleRevision } from "../samples/objects.js";
@@ -18,10 +18,11 @@ async function start() {
       {
         prefetch: ({ platform, pull, revision }: ImageRequest) =>
           void asked.push([id, revision, platform, pull].filter(Boolean).join(" ")),
+        prefetchNetwork: () => undefined,
       },
     ]),
   );
-  const prefetcher = new ImagePrefetcher({ clock, store, sessions });
+  const prefetcher = new Prefetcher({ clock, store, sessions });
   store.watch(({ events }) => prefetcher.observe(events));
   prefetcher.start();
   return { site, prefetcher, takeAsked: () => asked.splice(0) };

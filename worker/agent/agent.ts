@@ -228,7 +228,10 @@ export class Agent {
           );
           const prefetch = (image: ImageRequest): void =>
             void engine.images?.prefetch(image, until);
-          await this.#sessions.run({ runners, reporter, monitor, prefetch }, until);
+          const prefetchNetwork = (networkId: string): void =>
+            void engine.networks?.prefetch(networkId, until);
+          const context = { runners, reporter, monitor, prefetch, prefetchNetwork };
+          await this.#sessions.run(context, until);
         },
       ]);
     } catch (cause) {

@@ -96,6 +96,7 @@ export type SessionState =
 export interface SessionContext extends RunningTasks {
   readonly monitor: EngineMonitor;
   readonly prefetch: (image: ImageRequest) => void;
+  readonly prefetchNetwork: (networkId: string) => void;
 }
 
 export class ManagerSessions {
@@ -257,6 +258,7 @@ export class ManagerSessions {
       onWelcome: (fence) => assignments.handleWelcome(fence),
       onAssignments: (set) => assignments.handleAssignments(set, context),
       onPrefetch: context.prefetch,
+      onPrefetchNetwork: context.prefetchNetwork,
       onDependencies: (dependencies) => assignments.handleDependencies(dependencies),
       onRemoved: (fence) => assignments.handleRemoval(fence),
       onManagers: async (addresses) => {

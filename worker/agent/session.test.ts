@@ -119,6 +119,7 @@ function begin(handlers: Partial<SessionHandlers> = {}, timeoutFactor = 1): void
       onRedirect: (addresses) => void (referrals = addresses),
       onRoutes: () => undefined,
       onPrefetch: () => undefined,
+      onPrefetchNetwork: () => undefined,
       onRole: () => undefined,
       onRoots: () => undefined,
       onConnectLogs: () => undefined,

@@ -76,6 +76,7 @@ export interface SessionHandlers extends FailoverCallbacks {
   /** Absent if this host is no witness. */
   readonly probe?: ((probe: Probe) => Promise<Reach>) | undefined;
   readonly onPrefetch: (image: ImageRequest) => void;
+  readonly onPrefetchNetwork: (networkId: string) => void;
   readonly onRoutes: (table: RouteTable) => void;
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
@@ -268,6 +269,9 @@ export class Session {
         return;
       case "prefetch":
         handlers.onPrefetch(message.request);
+        return;
+      case "prefetch-network":
+        handlers.onPrefetchNetwork(message.networkId);
         return;
       case "routes":
         this.#hasRoutes = true;

@@ -69,6 +69,8 @@ export interface StopOptions {
 export interface Engine {
   /** Absent if tasks have no images. */
   readonly images?: Images;
+  /** Absent if tasks cannot use cluster networks. */
+  readonly networks?: Networks | undefined;
   /** Creates the prober of a task. If it is absent, tasks are ready as soon as they run. */
   readonly prober?: (task: ProbedTask) => Prober;
   /** Health check; must respond quickly even if the engine is busy. */
@@ -128,6 +130,12 @@ export interface Images {
   prefetch(request: ImageRequest, signal: AbortSignal): Promise<void>;
   /** A task of this revision was prepared before the daemon restarted. */
   markPulled(request: ImageRequest): void;
+}
+
+/** Lets tasks start without waiting for the creation of a network. */
+export interface Networks {
+  /** Creates the network of a task that is yet to come. Never fails: that task creates it otherwise. */
+  prefetch(networkId: string, signal: AbortSignal): Promise<void>;
 }
 
 /** What a running task has used. */

@@ -31,6 +31,7 @@ export function withFolders(engine: Engine, folders: Folders, service: OwnServic
   };
   const methods: WithFolders["methods"] = {
     ...(engine.images && { images: engine.images }),
+    ...(engine.networks && { networks: engine.networks }),
     ...(engine.prober && { prober: engine.prober }),
     ping: (signal) => engine.ping(signal),
     describe: (signal) => engine.describe(signal),

@@ -16,7 +16,6 @@ import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
-import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Timer } from "../../shared/ports/clock.js";
@@ -36,21 +35,23 @@ import { HostRoutes } from "./kernel/host-routes.js";
 import { namespaceOf } from "./kernel/kernel.js";
 import { KernelTables } from "./kernel/kernel-tables.js";
 import { watchHost } from "./kernel/monitors.js";
-import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.js";
+import type {
+  NetworkDeclaration,
+  NetworkPlane,
+  TaskDnsConfig,
+  TaskNetwork,
+} from "./network-plane.js";
 import { NetworkStateFile } from "./network-state-file.js";
 import { OverlayReconciler } from "./overlay/overlay-reconciler.js";
 import { reattachVeths } from "./overlay/reattach-veths.js";
 import { PassFailures } from "./pass-failures.js";
+import { PassWaiter, WAIT_LIMIT_MS } from "./pass-waiter.js";
 import { ConnectionResetter } from "./resets/connection-resetter.js";
 import { TaskFiles } from "./task-files.js";
 import { VipReconciler } from "./vip/vip-reconciler.js";
 
-/** Upper bound of a single wait; correctness does not depend on it. */
-const WAIT_LIMIT_MS = 15_000;
 /** Delay before a failed namespace is programmed again, unless its task has ended. */
 const NAMESPACE_RETRY_MS = 1_000;
-/** How long a task waits for its networks, which arrive with its assignment or just before. */
-const NETWORKS_LIMIT_MS = 10_000;
 const HOST_RESOLV_CONF = "/etc/resolv.conf";
 
 export class HostNetwork implements NetworkPlane {
@@ -78,12 +79,13 @@ export class HostNetwork implements NetworkPlane {
   readonly #failures: PassFailures;
   #retry: Timer | undefined;
   readonly #requests = new Wakeup();
-  readonly #passes = new Wakeup();
+  readonly #passes: PassWaiter;
 
   constructor(options: HostNetworkOptions) {
     const { folder, hostResolvConf = HOST_RESOLV_CONF, kernel, logger, nodeId } = options;
     this.#options = options;
     this.#logger = logger.child({ part: "network" });
+    this.#passes = new PassWaiter(options.clock);
     this.#file = new NetworkStateFile(folder, this.#logger);
     this.#overlay = new OverlayReconciler(kernel);
     const mtuOf = this.#overlay.mtuOf.bind(this.#overlay);
@@ -159,7 +161,7 @@ export class HostNetwork implements NetworkPlane {
 
   /** Resolves once the latest state is in the kernel, or `signal` aborts. */
   async waitUntilApplied(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && this.#applied !== this.#desired) await this.#waitForPass(signal);
+    while (!signal.aborted && this.#applied !== this.#desired) await this.#passes.next(signal);
   }
 
   /** Runs until `signal` aborts; the kernel then keeps its state. */
@@ -248,23 +250,24 @@ export class HostNetwork implements NetworkPlane {
     return new Set(this.#desired?.networks.map(({ networkId }) => networkId));
   }
 
-  async prepare(
+  prepare(
     task: { readonly taskId: TaskId; readonly networkIds: readonly string[] },
     names: TaskDnsConfig,
     signal: AbortSignal,
   ): Promise<TaskNetwork> {
-    const { clock } = this.#options;
-    const deadlineMs = clock.nowMs() + NETWORKS_LIMIT_MS;
-    for (;;) {
-      signal.throwIfAborted();
-      const network = await this.#tasks.prepare(this.#applied, task, names);
-      if (network !== undefined) return network;
-      const leftMs = deadlineMs - clock.nowMs();
-      if (leftMs <= 0) {
-        throw new EngineUnavailableError(`the networks of task ${task.taskId} are not set up yet`);
-      }
-      await this.#waitForPass(signal, leftMs);
-    }
+    return this.#passes.until(
+      () => this.#tasks.prepare(this.#applied, task, names),
+      `the networks of task ${task.taskId} are not set up yet`,
+      signal,
+    );
+  }
+
+  declarationOf(networkId: string, signal: AbortSignal): Promise<NetworkDeclaration> {
+    return this.#passes.until(
+      () => this.#tasks.declarationOf(this.#applied, networkId),
+      `network ${networkId} is not set up yet`,
+      signal,
+    );
   }
 
   async waitUntilProgrammed(taskId: TaskId, pid: number, signal: AbortSignal): Promise<void> {
@@ -275,7 +278,7 @@ export class HostNetwork implements NetworkPlane {
     // The namespace of a process that has ended is gone, and never programmed.
     while (this.#tasks.isAwaitingProgramming(taskId) && existsSync(namespaceOf(pid))) {
       signal.throwIfAborted();
-      await this.#waitForPass(signal);
+      await this.#passes.next(signal);
     }
   }
 
@@ -328,7 +331,7 @@ export class HostNetwork implements NetworkPlane {
     this.#onApplied.delete(node);
     this.#resets.observe(node);
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
-    this.#passes.wake();
+    this.#passes.passEnded();
     await this.#addresses.applyDeferred();
     this.#retry?.cancel();
     if (!this.#tasks.isIncomplete) return;
@@ -387,10 +390,5 @@ export class HostNetwork implements NetworkPlane {
   /** Waits until a pass is requested, the limit is over, or `signal` aborts. */
   #waitForRequest(limitMs: number, signal: AbortSignal): Promise<void> {
     return this.#requests.waitAtMost(this.#options.clock, limitMs, signal);
-  }
-
-  /** Waits until a pass has ended, the limit is over, or `signal` aborts. */
-  #waitForPass(signal: AbortSignal, limitMs = WAIT_LIMIT_MS): Promise<void> {
-    return this.#passes.waitAtMost(this.#options.clock, limitMs, signal);
   }
 }

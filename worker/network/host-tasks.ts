@@ -3,11 +3,11 @@
  * for a restart, and whether their namespace is programmed.
  */
 import type { TaskId } from "../../shared/model/ids.js";
-import type { NodeNetworks } from "../../shared/model/node-networks.js";
-import { attachmentsOf, isIngressOnly, subnetsOf } from "./core/task-attachments.js";
+import type { NodeNetworks, OverlayNetwork, Subnet } from "../../shared/model/node-networks.js";
+import { attachmentsOf, firstSubnets, isIngressOnly, subnetsOf } from "./core/task-attachments.js";
 import { ENGINE_RESOLVER, gatewaysOf, type TaskDns } from "./dns/core/dns-state.js";
 import { bridgeAltNames, bridgeName } from "./kernel/core/link-names.js";
-import type { TaskDnsConfig, TaskNetwork } from "./network-plane.js";
+import type { NetworkDeclaration, TaskDnsConfig, TaskNetwork } from "./network-plane.js";
 import type { OverlayReconciler } from "./overlay/overlay-reconciler.js";
 import type { TaskFiles, TaskRecord } from "./task-files.js";
 import type { VipReconciler } from "./vip/vip-reconciler.js";
@@ -61,15 +61,31 @@ export class HostTasks {
       resolvConf,
       ...(usesEngine && { engineResolvers: resolvers }),
       attachments: attachments.map(({ network, endpoint }) => ({
-        networkId: network.networkId,
-        name: network.name,
-        bridges: [bridgeName(network), ...bridgeAltNames(network)],
-        mtu: this.#overlay.mtuOf(network) ?? 0,
-        exit: network.exit,
-        subnets: subnetsOf(network, endpoint),
+        ...this.#declare(network, subnetsOf(network, endpoint)),
         addresses: endpoint.addresses,
         mac: endpoint.mac,
       })),
+    };
+  }
+
+  /**
+   * Undefined while the network is not configured on this host.
+   * @param node as applied
+   */
+  declarationOf(node: NodeNetworks | undefined, id: string): NetworkDeclaration | undefined {
+    const network = node?.networks.find(({ networkId }) => networkId === id);
+    if (network === undefined || this.#overlay.mtuOf(network) === undefined) return undefined;
+    return this.#declare(network, firstSubnets(network));
+  }
+
+  #declare(network: OverlayNetwork, subnets: readonly Subnet[]): NetworkDeclaration {
+    return {
+      networkId: network.networkId,
+      name: network.name,
+      bridges: [bridgeName(network), ...bridgeAltNames(network)],
+      mtu: this.#overlay.mtuOf(network) ?? 0,
+      exit: network.exit,
+      subnets,
     };
   }
 

@@ -22,8 +22,8 @@ export interface TaskNetwork {
   readonly engineResolvers?: readonly string[];
 }
 
-/** A network to declare to the engine, and the task's addresses on it. */
-export interface NetworkAttachment {
+/** A network to declare to the engine. */
+export interface NetworkDeclaration {
   readonly networkId: string;
   readonly name: string;
   /** The existing bridge under all its names, one for each IPv4 subnet. */
@@ -31,8 +31,12 @@ export interface NetworkAttachment {
   readonly mtu: number;
   /** `closed`: no access to networks outside the cluster (Docker's `--internal`). */
   readonly exit: "open" | "closed";
-  /** Subnets that the task's addresses belong to. */
+  /** One subnet of each address family. */
   readonly subnets: readonly { readonly cidr: string; readonly gateway: string }[];
+}
+
+/** A network with the task's addresses, which belong to its subnets. */
+export interface NetworkAttachment extends NetworkDeclaration {
   readonly addresses: readonly string[];
   readonly mac: string;
 }
@@ -55,6 +59,11 @@ export interface NetworkPlane {
     names: TaskDnsConfig,
     signal: AbortSignal,
   ): Promise<TaskNetwork>;
+  /**
+   * Resolves once the network is configured on this host, with the subnets that tasks get first.
+   * @throws EngineUnavailableError as `prepare`
+   */
+  declarationOf(networkId: string, signal: AbortSignal): Promise<NetworkDeclaration>;
   /**
    * Resolves once the task's namespace is programmed, or gone with its process; immediately for a
    * task without networks. May be repeated.

@@ -10,7 +10,6 @@ import { needsIpsec } from "../../../shared/model/encryption-switch.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
 import {
   isIngress,
-  isRemoved,
   isSameAddresses,
   type Network,
   type NetworkAddresses,
@@ -21,7 +20,6 @@ import { encryptionProblem, hasNetworkPlugin, type Node } from "../../../shared/
 import { portKey } from "../../../shared/model/port-key.js";
 import { PRIMARY_FORMAT } from "../../../shared/model/primary.js";
 import { primaryAlias } from "../../../shared/model/primary-alias.js";
-import type { Revision } from "../../../shared/model/revision.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { Service } from "../../../shared/model/service.js";
@@ -35,6 +33,8 @@ import { type Allocated, allocateVips, hasFixedAddresses } from "./allocate-vips
 import type { AllocatedResources } from "./allocated-resources.js";
 import type { AllocationKey } from "./pending-allocations.js";
 import { DYNAMIC_PORT_MAX, DYNAMIC_PORT_MIN, isMeshPort } from "./port-pool.js";
+import { ingressNetworks, networksOf, presentNetwork } from "./revision-networks.js";
+import { standbyNetworks } from "./standby-networks.js";
 
 /** Input of a decision; allocations of earlier decisions are visible to later ones. */
 export interface AllocationContext {
@@ -68,42 +68,6 @@ export function decideAllocation(
     case "attachment":
       return allocateAttachment(allocation, key.id);
   }
-}
-
-/**
- * A cache by the store's list of networks, which stays the same object until a network changes. One
- * pass may ask for a thousand tasks and nodes.
- */
-const ingressByList = new WeakMap<readonly Network[], readonly Network[]>();
-
-/** The result includes a removed ingress network, which stays until its tasks have ended. */
-function ingressNetworks(view: StoreView): readonly Network[] {
-  const all = view.networks();
-  return ingressByList.getOrInsertComputed(all, () => all.filter(isIngress));
-}
-
-function ingressNetwork(view: StoreView): Network | undefined {
-  return ingressNetworks(view).find((network) => !isRemoved(network));
-}
-
-function presentNetwork(view: StoreView, id: NetworkId): Network | undefined {
-  const network = view.network(id);
-  return network === undefined || isRemoved(network) ? undefined : network;
-}
-
-/** The existing networks that tasks of the revision are connected to. */
-function networksOf(view: StoreView, revision: Revision): readonly Network[] {
-  const ingress = revision.mesh === undefined ? undefined : ingressNetwork(view);
-  const named = overlayTargets(revision.template)
-    .map((id) => presentNetwork(view, id))
-    .filter((network) => network !== undefined);
-  return ingress === undefined ? named : [ingress, ...named];
-}
-
-/** Whether tasks of the revision need the allocator before they can be scheduled. */
-export function needsAddresses(view: StoreView, revision: Revision): boolean {
-  if (overlayTargets(revision.template).length > 0) return true;
-  return revision.mesh !== undefined && ingressNetwork(view) !== undefined;
 }
 
 function allocateService(allocation: AllocationContext, id: ServiceId): AllocationDecision {
@@ -173,7 +137,8 @@ function allocateNode(allocation: AllocationContext, id: NodeId): AllocationDeci
 
 /**
  * The networks of the node's tasks, including ended ones, so that a task restart does not remove
- * and recreate the bridge; the ingress network; and those on which its router reaches tasks.
+ * and recreate the bridge; the ingress network; those on which its router reaches tasks; and those
+ * of the services for which it is a standby.
  */
 function networksServedBy(view: StoreView, node: Node): readonly Network[] {
   if (!hasNetworkPlugin(node, "overlay")) return [];
@@ -184,6 +149,7 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
     ].flatMap(({ addresses = [] }) => addresses.map(({ networkId }) => networkId)),
   );
   for (const id of networksOfRouter(view, node)) ids.add(id);
+  for (const id of standbyNetworks(view, node.id)) ids.add(id);
   for (const { id } of ingressNetworks(view)) ids.add(id);
   const canEncrypt = encryptionProblem(node) === undefined;
   return [...ids]

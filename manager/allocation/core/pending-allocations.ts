@@ -17,6 +17,7 @@ import { NO_SLOT } from "../../store/core/slot-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import { AllocatedResources } from "./allocated-resources.js";
 import type { RecentlyReleased } from "./recently-released.js";
+import { mayChangeStandbys } from "./standby-networks.js";
 
 /**
  * Services are processed before tasks, which depend on them; nodes before tasks, which could
@@ -43,6 +44,8 @@ export class PendingAllocations {
   /** The nodes of the router's tasks, which serve the networks of all routed services. */
   readonly #routers = new Map<TaskId, NodeId>();
   #router: ServiceId | undefined;
+  /** The nodes that send or receive rounds. A node reports when it begins to, and is then enqueued. */
+  readonly #replicating = new Set<NodeId>();
 
   /**
    * Builds the state from the store. The result reflects the view at the first step, so the caller
@@ -123,6 +126,8 @@ export class PendingAllocations {
   }
 
   #enqueue(event: StoreEvent): void {
+    if (this.#replicating.size > 0 && mayChangeStandbys(event))
+      for (const id of this.#replicating) this.#pending.add({ kind: "node", id });
     switch (event.type) {
       case "network": {
         this.retryBlocked();
@@ -146,11 +151,13 @@ export class PendingAllocations {
       }
       case "node": {
         const { before, after } = event;
+        if (before !== undefined) this.#replicating.delete(before.id);
         if (after === undefined) {
           if (before !== undefined) this.#nodes.delete(before.id);
           return;
         }
         this.#nodes.add(after.id);
+        if (after.description?.Replications !== undefined) this.#replicating.add(after.id);
         if (before?.description === after.description && before !== undefined) return;
         this.#pending.add({ kind: "node", id: after.id });
         return;

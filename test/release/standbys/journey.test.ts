@@ -77,6 +77,17 @@ describeWithLab("an application with standbys", () => {
       );
     });
 
+    test("has its networks in the engine of the standby, which has had no task", async () => {
+      const networksOn = async (host: Host) => {
+        const listed = await cluster.engineOn(host).output(["network", "ls", "--format={{.Name}}"]);
+        return listed.split("\n").filter((name) => name.startsWith("skep-"));
+      };
+      const ofTasks = await networksOn(roles.primary);
+      expect(ofTasks, "the stack's network and the ingress network").toHaveLength(2);
+      await eventuallyPasses(async () => expect(await networksOn(roles.standby)).toEqual(ofTasks));
+      expect(await networksOn(third(roles))).toEqual([]);
+    });
+
     test("moves to its standby, and back in a drain, with only the last changes", async () => {
       const { primary, standby } = roles;
       const receivedBytes = await site.receivedBytes(primary);

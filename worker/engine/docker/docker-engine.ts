@@ -118,7 +118,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   readonly #volumes: VolumeList | undefined;
   readonly #confiner: Confiner | undefined;
   /** Absent if containers cannot use cluster networks. */
-  readonly #networks: OverlayNetworks | undefined;
+  readonly networks: OverlayNetworks | undefined;
   readonly attached: AttachedContainers | undefined;
   readonly #starts = new Limiter(CONCURRENT_STARTS);
   readonly #inspects = new Limiter(CONCURRENT_INSPECTS);
@@ -148,7 +148,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const containers = this.#containers;
     this.#creator = new ContainerCreator({ ...options, client, containers });
     const networks = plane && new OverlayNetworks({ client, identity, plane, logger });
-    this.#networks = networks;
+    this.networks = networks;
     this.attached = networks && new AttachedContainers({ client, identity, networks });
   }
 
@@ -177,7 +177,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const api = await this.#client.negotiate(signal);
     const info = await this.#client.request<EngineInfo>({ method: "GET", path: "/info" }, signal);
     const described = describeNetwork(descriptionOf(info, this.#privilegedTasks), this.#network);
-    const network = await this.#networks?.plane.describe();
+    const network = await this.networks?.plane.describe();
     this.#description = { ...described, ...(network && { Network: network }) };
     this.#containerRoot = containerRoot(info);
     this.#dataFolders = dataFolders(info);
@@ -219,7 +219,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
         throw cause;
       });
     if (networks !== undefined && created.kind === "created")
-      await this.#networks?.connect(created.containerId, networks.attachments, api, signal);
+      await this.networks?.connect(created.containerId, networks.attachments, api, signal);
     const volumes = localVolumes(spec).map((volume) => fillPlaceholders(volume, values));
     if (tracksAnonymousVolumes(spec.ContainerSpec?.Labels))
       volumes.push(...(await this.#creator.volumesOf(name, signal)));
@@ -236,7 +236,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const { DNSConfig } = template.template.ContainerSpec ?? {};
     const { Nameservers = [], Search = [], Options = [] } = DNSConfig ?? {};
     const names = { resolvers: Nameservers, search: Search, options: Options, isMounted: true };
-    return await this.#networks?.prepare({ taskId, networkIds }, names, signal);
+    return await this.networks?.prepare({ taskId, networkIds }, names, signal);
   }
 
   async start(taskId: TaskId, signal: AbortSignal): Promise<TaskObservation> {
@@ -258,7 +258,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const observation = await this.#inspect(taskId, containerId, signal);
     // The start is complete once the task is reachable and can reach others.
     if (observation.kind === "running")
-      await this.#networks?.plane.waitUntilProgrammed(taskId, observation.pid, signal);
+      await this.networks?.plane.waitUntilProgrammed(taskId, observation.pid, signal);
     return observation;
   }
 
@@ -290,14 +290,14 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     if (containerId !== undefined) await this.#creator.remove(taskId, containerId, signal);
     this.#creator.provider?.forget?.(taskId);
     await this.#files.remove(taskId);
-    await this.#networks?.plane.removeTask(taskId);
-    await this.#networks?.pruneIfNeeded(signal);
+    await this.networks?.plane.removeTask(taskId);
+    await this.networks?.pruneIfNeeded(signal);
   }
 
   /** Includes tasks of which only secrets or configs are left. */
   async list(signal: AbortSignal): Promise<readonly TaskId[]> {
     const taskIds = await this.#containers.tasks(signal);
-    await this.#networks?.prune(signal);
+    await this.networks?.prune(signal);
     return [...new Set([...taskIds, ...(await this.#files.tasks())])];
   }
 
@@ -329,7 +329,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     // After an engine upgrade the API version may differ, and its configuration after a restart.
     await this.describe(signal);
     this.#creator.logs.engineRestarted();
-    this.#networks?.plane.reportEngineFirewall(undefined);
+    this.networks?.plane.reportEngineFirewall(undefined);
     const sinceMs = this.#clock.wallMs();
     const events = containerEvents(this.#client, { identity: this.#identity, sinceMs }, signal);
     this.#nextListMs = this.#clock.nowMs() + LIST_PERIOD_MS;
@@ -343,7 +343,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const missed = this.#clock
       .sleep(Math.max(0, this.#nextListMs - this.#clock.nowMs()), until)
       .then(() => this.#missedEvents(until));
-    const described = this.#networks?.plane.waitForDescriptionChange(until);
+    const described = this.networks?.plane.waitForDescriptionChange(until);
     const resync = described?.then(() => [{ kind: "resync" } as const]);
     try {
       return await Promise.race(resync === undefined ? [missed] : [missed, resync]);
@@ -386,7 +386,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
 
   /** A container restarted outside the cluster has a new namespace, which must be programmed again. */
   #updateNamespace(taskId: TaskId, observation: TaskObservation): void {
-    const plane = this.#networks?.plane;
+    const plane = this.networks?.plane;
     if (plane === undefined) return;
     if (observation.kind === "exited") plane.taskEnded(taskId);
     if (observation.kind !== "running") return;

@@ -70,3 +70,48 @@ test("a network gets the subnet of one that is being removed", async () => {
   ]);
   expect(prepared.attachments).toMatchObject([{ engineName: "skep-new" }]);
 });
+
+/** An engine without networks, on a host that has a part in those of `wanted`. */
+function emptyEngine(wanted: Set<string>) {
+  const calls: string[] = [];
+  let networks: object[] = [];
+  const client = {
+    negotiate: () => Promise.resolve({ major: 1, minor: 41 }),
+    request({ body, method }: { body: object; method: string }) {
+      if (method === "GET") return Promise.resolve(networks);
+      calls.push(method);
+      networks = method === "POST" ? [{ ...body, Id: "new" }] : [];
+      return Promise.resolve({});
+    },
+  };
+  const declaration = { ...NEW, mtu: 1450, exit: "open" };
+  const plane = {
+    networkIds: () => wanted,
+    declarationOf: (id: string) =>
+      id === "new" ? Promise.resolve(declaration) : Promise.reject(new Error("not set up")),
+    prepare: () => Promise.resolve({ attachments: [declaration], resolvConf: "" }),
+    reportEngineFirewall: () => undefined,
+  };
+  const options = { client, identity, plane, logger: silentLogger };
+  return { calls, networks: new OverlayNetworks(options as unknown as OverlayNetworksOptions) };
+}
+
+test("a task uses the network that was created in advance", async () => {
+  const { calls, networks } = emptyEngine(new Set(["new"]));
+  await networks.prefetch("new", signal);
+  expect(calls).toEqual(["POST"]);
+  await networks.prepare(task, { resolvers: [], search: [], options: [] }, signal);
+  expect(calls).toEqual(["POST"]);
+});
+
+test("a network is removed again if the node has left it during its creation in advance", async () => {
+  const { calls, networks } = emptyEngine(new Set());
+  await networks.prefetch("new", signal);
+  expect(calls).toEqual(["POST", "DELETE"]);
+});
+
+test("a network that is not set up on the host is left to its first task", async () => {
+  const { calls, networks } = emptyEngine(new Set(["other"]));
+  await networks.prefetch("other", signal);
+  expect(calls).toEqual([]);
+});

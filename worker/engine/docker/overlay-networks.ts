@@ -23,11 +23,12 @@ import { isIpv6 } from "../../../shared/model/node-networks.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type {
   NetworkAttachment,
+  NetworkDeclaration,
   NetworkPlane,
   TaskDnsConfig,
   TaskNetwork,
 } from "../../network/network-plane.js";
-import type { EngineIdentity } from "../engine.js";
+import type { EngineIdentity, Networks } from "../engine.js";
 import type { ConfiguredNetwork, ContainerConfig } from "./container-config.js";
 import { networkLabels, networkOf, ownLabels } from "./container-labels.js";
 
@@ -65,7 +66,7 @@ export interface PreparedNetworks extends TaskNetwork {
   readonly attachments: readonly EngineAttachment[];
 }
 
-export class OverlayNetworks {
+export class OverlayNetworks implements Networks {
   readonly plane: NetworkPlane;
   readonly #client: EngineClient;
   readonly #identity: EngineIdentity;
@@ -110,9 +111,20 @@ export class OverlayNetworks {
     return { attachments: prepared, ...dns };
   }
 
+  async prefetch(networkId: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#ensureOnce(await this.plane.declarationOf(networkId, signal), signal);
+      // The node may have left the network meanwhile.
+      await this.pruneIfNeeded(signal);
+    } catch (error) {
+      if (!signal.aborted)
+        this.#logger.info({ networkId, error }, "cannot create a network in advance");
+    }
+  }
+
   /** Serialises the requests for each network, and shares the result among equal ones. */
-  async #ensureOnce(attachment: NetworkAttachment, signal: AbortSignal): Promise<string> {
-    const { networkId, subnets } = attachment;
+  async #ensureOnce(declaration: NetworkDeclaration, signal: AbortSignal): Promise<string> {
+    const { networkId, subnets } = declaration;
     const subnetKey = subnets.map(({ cidr }) => cidr).join();
     for (;;) {
       const pending = this.#pending.get(networkId);
@@ -120,7 +132,7 @@ export class OverlayNetworks {
       if (pending.subnetKey === subnetKey) return pending.name;
       await pending.name.catch(() => undefined); // reported to its own caller
     }
-    const name = this.#ensure(attachment, signal).finally(() => this.#pending.delete(networkId));
+    const name = this.#ensure(declaration, signal).finally(() => this.#pending.delete(networkId));
     this.#pending.set(networkId, { subnetKey, name });
     return name;
   }
@@ -182,31 +194,31 @@ export class OverlayNetworks {
     }
   }
 
-  async #ensure(attachment: NetworkAttachment, signal: AbortSignal): Promise<string> {
-    this.#present.add(attachment.networkId);
+  async #ensure(declaration: NetworkDeclaration, signal: AbortSignal): Promise<string> {
+    this.#present.add(declaration.networkId);
     const docker = dockerodeOf(this.#client, signal);
-    const present = await this.#list(attachment, signal);
-    const existing = present.find((network) => isSubnetOf(network, attachment));
-    if (existing !== undefined && isUpToDate(existing, attachment)) return existing.Name;
+    const present = await this.#list(declaration, signal);
+    const existing = present.find((network) => isSubnetOf(network, declaration));
+    if (existing !== undefined && isUpToDate(existing, declaration)) return existing.Name;
     if (existing !== undefined) {
       try {
         await docker.getNetwork(existing.Id).remove();
       } catch (cause) {
         if (!(cause instanceof EngineResponseError)) throw cause;
         throw new TaskRefusedError(
-          `network ${attachment.name} has changed, but this host's engine still uses the old one: ${cause.message}`,
+          `network ${declaration.name} has changed, but this host's engine still uses the old one: ${cause.message}`,
           { cause },
         );
       }
     }
     const taken = new Set(present.filter((network) => network !== existing).map(bridgeOf));
-    const bridge = attachment.bridges.find((name) => !taken.has(name));
+    const bridge = declaration.bridges.find((name) => !taken.has(name));
     if (bridge === undefined)
       throw new TaskRefusedError(
-        `no free bridge for the task's subnet of network ${attachment.name}: this host's engine uses all of ${attachment.bridges.join(", ")}`,
+        `no free bridge for the task's subnet of network ${declaration.name}: this host's engine uses all of ${declaration.bridges.join(", ")}`,
       );
     const api = await this.#client.negotiate(signal);
-    const body = networkConfig(attachment, bridge, this.#identity, api);
+    const body = networkConfig(declaration, bridge, this.#identity, api);
     try {
       await this.#create(body, signal);
     } catch (cause) {
@@ -217,7 +229,7 @@ export class OverlayNetworks {
       await Promise.allSettled(this.#prunes);
       await this.#create(body, signal);
     }
-    return engineNetworkName(attachment, bridge);
+    return engineNetworkName(declaration, bridge);
   }
 
   async #create(body: NetworkCreateOptions, signal: AbortSignal): Promise<void> {
@@ -233,7 +245,7 @@ export class OverlayNetworks {
 
   /** The engine networks on the bridge of this cluster network. */
   async #list(
-    { networkId, bridges }: NetworkAttachment,
+    { networkId, bridges }: NetworkDeclaration,
     signal: AbortSignal,
   ): Promise<readonly EngineNetwork[]> {
     const filters = { name: [`^skep-${networkId}`] };
@@ -252,7 +264,7 @@ export interface EngineAttachment extends NetworkAttachment {
 
 /** The prefix avoids conflicts with users' networks. DNS names of tasks do not end in this name. */
 function engineNetworkName(
-  { networkId, bridges }: Pick<NetworkAttachment, "networkId" | "bridges">,
+  { networkId, bridges }: Pick<NetworkDeclaration, "networkId" | "bridges">,
   bridge: string,
 ): string {
   const at = bridges.indexOf(bridge);
@@ -264,17 +276,17 @@ function bridgeOf({ Options }: EngineNetwork): string {
 }
 
 function networkConfig(
-  attachment: NetworkAttachment,
+  declaration: NetworkDeclaration,
   bridge: string,
   identity: EngineIdentity,
   api: ApiVersion,
 ): NetworkCreateOptions {
-  const { subnets } = attachment;
+  const { subnets } = declaration;
   return {
-    Name: engineNetworkName(attachment, bridge),
+    Name: engineNetworkName(declaration, bridge),
     CheckDuplicate: true,
     Driver: "bridge",
-    Internal: attachment.exit === "closed",
+    Internal: declaration.exit === "closed",
     EnableIPv6: subnets.some(({ cidr }) => isIpv6(cidr)),
     IPAM: {
       Driver: "default",
@@ -284,23 +296,23 @@ function networkConfig(
     },
     Options: {
       [BRIDGE_OPTION]: bridge,
-      [MTU_OPTION]: String(attachment.mtu),
+      [MTU_OPTION]: String(declaration.mtu),
       "com.docker.network.bridge.inhibit_ipv4": "true",
       // Engines from 28.0 would announce the MAC address that we replace for attached containers.
       "com.docker.network.advertise_addr_nmsgs": "0",
       // Otherwise the engine drops the packets for the ports that Skep publishes, and with its nftables
       // backend no other rule can undo that. Skep's own rules isolate the network.
       ...(api.minor >= UNPROTECTED_SINCE_MINOR &&
-        attachment.exit === "open" && {
+        declaration.exit === "open" && {
           "com.docker.network.bridge.gateway_mode_ipv4": "nat-unprotected",
         }),
       // The engine's masquerading rule excludes the bridge by name. Under an alternative name it
       // would also translate traffic that stays on the network.
-      ...(bridge !== attachment.bridges[0] && {
+      ...(bridge !== declaration.bridges[0] && {
         "com.docker.network.bridge.enable_ip_masquerade": "false",
       }),
     },
-    Labels: networkLabels(attachment, identity),
+    Labels: networkLabels(declaration, identity),
   };
 }
 
@@ -308,11 +320,11 @@ function hostRange(gateway: string): string {
   return `${gateway}/${isIpv6(gateway) ? 128 : 32}`;
 }
 
-function isSubnetOf({ IPAM }: EngineNetwork, { subnets }: NetworkAttachment): boolean {
+function isSubnetOf({ IPAM }: EngineNetwork, { subnets }: NetworkDeclaration): boolean {
   return (IPAM?.Config ?? []).some(({ Subnet }) => subnets.some(({ cidr }) => cidr === Subnet));
 }
 
-function isUpToDate(present: EngineNetwork, wanted: NetworkAttachment): boolean {
+function isUpToDate(present: EngineNetwork, wanted: NetworkDeclaration): boolean {
   const { Options, IPAM, Internal = false } = present;
   const subnets = (IPAM?.Config ?? []).map(({ Subnet, Gateway }) => `${Subnet} ${Gateway}`);
   return (

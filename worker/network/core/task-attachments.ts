@@ -1,11 +1,12 @@
 /** Selects from `NodeNetworks` what concerns one task. */
 import type { TaskId } from "../../../shared/model/ids.js";
 import { offsetIn, rangeOf } from "../../../shared/model/ip-address.js";
-import type {
-  Endpoint,
-  NodeNetworks,
-  OverlayNetwork,
-  Subnet,
+import {
+  type Endpoint,
+  isIpv6,
+  type NodeNetworks,
+  type OverlayNetwork,
+  type Subnet,
 } from "../../../shared/model/node-networks.js";
 
 export interface Attachment {
@@ -69,4 +70,10 @@ export function subnetsOf(
     subnets.find(({ cidr }) => offsetIn(rangeOf(cidr), address) !== undefined),
   );
   return found.every((subnet) => subnet !== undefined) ? found : [];
+}
+
+/** The first subnet of each address family. A task gets its addresses there, unless one is full. */
+export function firstSubnets({ subnets }: Pick<OverlayNetwork, "subnets">): readonly Subnet[] {
+  const ofFamilies = Map.groupBy(subnets, ({ cidr }) => isIpv6(cidr));
+  return [...ofFamilies.values()].flatMap((ofFamily) => ofFamily.slice(0, 1));
 }

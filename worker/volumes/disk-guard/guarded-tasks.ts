@@ -42,6 +42,7 @@ export class GuardedTasks {
     const { engine } = options;
     this.engine = {
       ...(engine.images && { images: engine.images }),
+      ...(engine.networks && { networks: engine.networks }),
       ...(engine.prober && { prober: engine.prober }),
       ping: (signal) => engine.ping(signal),
       describe: (signal) => engine.describe(signal),

@@ -160,6 +160,7 @@ export class HostFence implements Fence {
   guard(engine: Engine): Engine {
     return {
       ...(engine.images && { images: engine.images }),
+      ...(engine.networks && { networks: engine.networks }),
       ...(engine.prober && { prober: engine.prober }),
       ping: (signal) => engine.ping(signal),
       events: (signal) => engine.events(signal),

@@ -14,7 +14,7 @@ import {
   shouldRun,
 } from "../../../../shared/model/task-state.js";
 import { withKeptScale } from "../../../../shared/settings/core/replica-range.js";
-import { needsAddresses } from "../../../allocation/core/allocate.js";
+import { needsAddresses } from "../../../allocation/core/revision-networks.js";
 import { volumesToInherit } from "../../../scheduling/volumes/core/inherited-volumes.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";

@@ -1,7 +1,12 @@
-/** Which images the receivers of volumes need, to start the services of those volumes. */
-import type { NodeId } from "../../../shared/model/ids.js";
+/** Which images and networks the receivers of volumes need, to start the services of those volumes. */
+import type { NetworkId, NodeId } from "../../../shared/model/ids.js";
 import type { ImageRequest } from "../../../shared/model/image-request.js";
-import { allSets, receiversOf } from "../../scheduling/volumes/core/lookup/standby-sets.js";
+import { standbyNetworks } from "../../allocation/core/standby-networks.js";
+import {
+  allSets,
+  canHavePool,
+  receiversOf,
+} from "../../scheduling/volumes/core/lookup/standby-sets.js";
 import { usersOf } from "../../scheduling/volumes/core/lookup/volume-users.js";
 import type { StoreView } from "../../store/core/view.js";
 import { canBePrefetched, requestWithLogins } from "./next-image.js";
@@ -9,6 +14,11 @@ import { canBePrefetched, requestWithLogins } from "./next-image.js";
 export interface StandbyImage {
   readonly nodeId: NodeId;
   readonly request: ImageRequest;
+}
+
+export interface StandbyNetwork {
+  readonly nodeId: NodeId;
+  readonly networkId: NetworkId;
 }
 
 /** A service with several volumes is listed once for each. */
@@ -27,4 +37,20 @@ export function standbyImages(view: StoreView): StandbyImage[] {
     }
   }
   return images;
+}
+
+/** A node can create a network only once it has its own address there. */
+export function addressedStandbyNetworks(view: StoreView): StandbyNetwork[] {
+  const receivers = allSets(view)
+    .flat()
+    .flatMap((volume) => receiversOf(view, volume));
+  const networks: StandbyNetwork[] = [];
+  for (const nodeId of new Set(receivers)) {
+    const node = view.node(nodeId);
+    if (!canHavePool(node)) continue;
+    const needed = standbyNetworks(view, nodeId);
+    for (const { networkId } of node?.gateways ?? [])
+      if (needed.has(networkId)) networks.push({ nodeId, networkId });
+  }
+  return networks;
 }

@@ -1,36 +1,36 @@
 /**
  * Has nodes pull images before their tasks need them. The nodes of a rolling update's next step pull while the tasks of
- * the current step start and are watched. A standby pulls the images of its services, so that a takeover or a switch does
- * not wait for a registry. A missed message or a failed pull only costs time. Exists for one term of leadership.
+ * the current step start and are watched. A standby pulls the images of its services and creates their networks, so that a
+ * takeover or a switch waits for neither. A missed message or a failure only costs time. Exists for one term of leadership.
  */
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import { mayChangeStandbys } from "../allocation/core/standby-networks.js";
 import { isUpdateInProgress } from "../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreEvent } from "../store/core/change.js";
-import { recordChange } from "../store/records/core/read-records.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { AgentConnection } from "./agent-connection.js";
 import { nextImage } from "./core/next-image.js";
-import { standbyImages } from "./core/standby-images.js";
+import { addressedStandbyNetworks, standbyImages } from "./core/standby-needs.js";
 
 /** Finding the next step reads all tasks of a service, so the events of this time are combined. */
 const DELAY_MS = 250;
 
-export interface ImagePrefetcherOptions {
+export interface PrefetcherOptions {
   readonly store: StoreReader;
   readonly clock: Clock;
-  readonly sessions: ReadonlyMap<NodeId, Pick<AgentConnection, "prefetch">>;
+  readonly sessions: ReadonlyMap<NodeId, Pick<AgentConnection, "prefetch" | "prefetchNetwork">>;
 }
 
-export class ImagePrefetcher {
-  readonly #options: ImagePrefetcherOptions;
+export class Prefetcher {
+  readonly #options: PrefetcherOptions;
   readonly #due = new Set<ServiceId>();
   /** The nodes that were asked since the service last changed. */
   readonly #asked = new Map<ServiceId, Set<NodeId>>();
-  /** The revisions that each standby was asked for in its present session. */
+  /** The revisions and the networks that each standby was asked for in its present session. */
   #askedStandbys = new Map<NodeId, Set<string>>();
 
-  constructor(options: ImagePrefetcherOptions) {
+  constructor(options: PrefetcherOptions) {
     this.#options = options;
   }
 
@@ -45,7 +45,7 @@ export class ImagePrefetcher {
 
   observe(events: readonly StoreEvent[]): void {
     for (const event of events) this.#followUpdate(event);
-    if (events.some(mayChangeStandbyImages)) this.#askStandbys();
+    if (events.some(mayChangeStandbyNeeds)) this.#askStandbys();
   }
 
   #followUpdate({ type, before, after }: StoreEvent): void {
@@ -77,18 +77,19 @@ export class ImagePrefetcher {
     const { sessions, store } = this.#options;
     const before = this.#askedStandbys;
     this.#askedStandbys = new Map();
-    for (const { nodeId, request } of standbyImages(store.committed)) {
-      const { revision } = request;
-      const asked = this.#askedStandbys.get(nodeId) ?? new Set();
-      if (!asked.has(revision) && before.get(nodeId)?.has(revision) !== true)
-        sessions.get(nodeId)?.prefetch(request);
-      this.#askedStandbys.set(nodeId, asked.add(revision));
-    }
+    const askOnce = (nodeId: NodeId, subject: string, ask: () => void): void => {
+      const asked = this.#askedStandbys.getOrInsert(nodeId, new Set());
+      if (!asked.has(subject) && before.get(nodeId)?.has(subject) !== true) ask();
+      asked.add(subject);
+    };
+    for (const { nodeId, request } of standbyImages(store.committed))
+      askOnce(nodeId, request.revision, () => sessions.get(nodeId)?.prefetch(request));
+    for (const { networkId, nodeId } of addressedStandbyNetworks(store.committed))
+      askOnce(nodeId, networkId, () => sessions.get(nodeId)?.prefetchNetwork(networkId));
   }
 }
 
-function mayChangeStandbyImages(event: StoreEvent): boolean {
-  if (event.type === "service") return event.before?.revision !== event.after?.revision;
-  const kind = recordChange(event)?.kind;
-  return kind === "volume" || kind === "volume-operation";
+function mayChangeStandbyNeeds(event: StoreEvent): boolean {
+  if (event.type === "node") return event.before?.gateways !== event.after?.gateways;
+  return mayChangeStandbys(event);
 }

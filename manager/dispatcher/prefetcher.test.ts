@@ -12,7 +12,7 @@ import {
   sampleTask,
 } from "../../test/samples/objects.js";
 import { createMemoryStore } from "../store/memory-store.js";
-import { ImagePrefetcher } from "./image-prefetcher.js";
+import { Prefetcher } from "./prefetcher.js";
 
 /** Four tasks on a node each. @returns what nodes are asked to pull as the first two are replaced */
 async function update(template: TaskSpec, state: "updating" | "paused" = "updating") {
@@ -23,10 +23,13 @@ async function update(template: TaskSpec, state: "updating" | "paused" = "updati
   const sessions = new Map(
     nodeIds.map((id) => [
       id,
-      { prefetch: ({ image }: ImageRequest) => void asked.push(`${id} ${image}`) },
+      {
+        prefetch: ({ image }: ImageRequest) => void asked.push(`${id} ${image}`),
+        prefetchNetwork: () => undefined,
+      },
     ]),
   );
-  const prefetcher = new ImagePrefetcher({ store, clock, sessions });
+  const prefetcher = new Prefetcher({ store, clock, sessions });
   store.watch(({ events }) => prefetcher.observe(events));
   const { service, revision } = sampleService({
     template: { ContainerSpec: { Image: "web:1" } },
