@@ -13,11 +13,12 @@ import { isRouted } from "../../../../../shared/model/route.js";
 import { isRouter } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
-import type { Task } from "../../../../../shared/model/task.js";
+import { isReady, type Task } from "../../../../../shared/model/task.js";
+import { shouldRun } from "../../../../../shared/model/task-state.js";
 import { runningWatch } from "../../../../leader/operations/core/read-watches.js";
 import { taskName } from "../../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../../orchestration/orchestrator/core/count-tasks.js";
-import { slotKey } from "../../../../orchestration/orchestrator/core/slot.js";
+import { slotKey, tasksOfSlot } from "../../../../orchestration/orchestrator/core/slot.js";
 import {
   isRollback,
   isUpdateInProgress,
@@ -28,6 +29,7 @@ import {
 } from "../../../../scheduling/volumes/core/directories/host-ties.js";
 import { tieOfSlot } from "../../../../scheduling/volumes/core/volume-node.js";
 import { whyTaskStaysOnDownNode } from "../../../../scheduling/volumes/core/volume-reasons.js";
+import { isOnDownNode } from "../../../../store/core/task-counts.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
@@ -76,7 +78,8 @@ export function describeFailingTasks(
   const [fault] = faults;
   if (fault === undefined) return undefined;
   const name = serviceName(service.frame);
-  const { DesiredTasks: desired, RunningTasks: ready } = countTasks(view, service);
+  const { DesiredTasks: desired, RunningTasks: running } = countTasks(view, service);
+  const ready = running - countStopping(view, service, faults);
   const working = ready - faults.filter(({ isBetweenCrashes }) => isBetweenCrashes === true).length;
   const severity = working > 0 ? "warning" : "critical";
   const nodes = suspectNodes(input, fault.task);
@@ -110,6 +113,14 @@ export function describeFailingTasks(
     ],
     ...(hasRun && { failedTaskId: fault.task.id }),
   };
+}
+
+/** The tasks of the faulty slots that still run, but get no connections any more. */
+function countStopping(view: StoreView, service: Service, faults: readonly SlotFault[]): number {
+  return faults
+    .flatMap(({ task }) => tasksOfSlot(view, service.id, slotKey(task)))
+    .filter((task) => !shouldRun(task.desired) && isReady(task) && !isOnDownNode(view, task))
+    .length;
 }
 
 function waitingTimeMs(service: Service, { kind, task }: SlotFault, severity: Severity): number {
