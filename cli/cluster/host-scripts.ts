@@ -237,6 +237,10 @@ export const UNINSTALL = uninterrupted(`case $(status_of skep) in
   *) apt_get purge skep ;;
 esac`);
 
+export const POOL_FILE = "/var/lib/skep/pool/pool.btrfs";
+/** Prints the file's name if it exists. */
+export const FIND_POOL_FILE = `[ ! -e ${POOL_FILE} ] || echo ${POOL_FILE}`;
+
 export const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 export const READ_BOOT_ID = `cat ${BOOT_ID_FILE}`;
 export const COMMAND_LOG = "/var/log/skep-reboot.log";

@@ -11,7 +11,7 @@ import { managersWarning, volumeLosses } from "./core/cluster-health.js";
 import { describeDrain } from "./core/describe-drain.js";
 import { Drain, type DrainOptions, NO_PLAN } from "./drain/drain.js";
 import { type Fleet, type Host, refuseFor } from "./fleet.js";
-import { UNINSTALL } from "./host-scripts.js";
+import { FIND_POOL_FILE, POOL_FILE, UNINSTALL } from "./host-scripts.js";
 import { Managers } from "./managers.js";
 import { isOutside, type NamedHost, resolveHost, withRejoined } from "./named-hosts.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
@@ -113,7 +113,10 @@ async function uninstall(fleet: Fleet, leaving: readonly NamedHost[]): Promise<v
   for (const { host, name } of leaving) {
     if (host !== undefined) fleet.show(name, "uninstalling Skep");
     await host?.ssh.run(UNINSTALL);
+    const found = await host?.ssh.run(FIND_POOL_FILE);
     fleet.show(name, "removed");
+    if (found?.includes(POOL_FILE) === true)
+      fleet.print(`${POOL_FILE} stays on ${name}, and may still have data of volumes.`);
   }
 }
 

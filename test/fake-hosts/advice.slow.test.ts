@@ -132,6 +132,13 @@ describe("with a real API", () => {
     expect(api.store.committed.nodes()).toHaveLength(1);
   });
 
+  test.each([true, false])("a removed host's pool is named if it has one: %s", async (hasPool) => {
+    hosts.add("b", { ...installed(), hasPool });
+    await useHosts({ b: "former" });
+    const output = await succeed("cluster remove --force --yes b");
+    expect(output.includes("/var/lib/skep/pool/pool.btrfs stays on b")).toBe(hasPool);
+  });
+
   test.each(["exists", "is removed"])(
     "a host with the directory of a service that %s is removed only by choice",
     async (state) => {

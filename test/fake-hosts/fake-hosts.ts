@@ -9,10 +9,12 @@ import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 
 import {
+  FIND_POOL_FILE,
   GRANT_ACCESS,
   HOLD_FOLDER,
   INSPECT,
   INSTALL_DOCKER,
+  POOL_FILE,
   START_DOCKER,
   UNINSTALL,
 } from "../../cli/cluster/host-scripts.js";
@@ -49,6 +51,7 @@ export interface FakeHost {
   dropsEsp?: boolean;
   kernelLacksEsp?: boolean;
   hasTemporaryFolder?: boolean;
+  hasPool?: boolean;
   role?: "manager" | "worker";
   /** A real API, which answers in place of the few routes. */
   socketPath?: string;
@@ -96,6 +99,7 @@ export class FakeHosts {
       const group = host.sudoPassword === undefined ? "yes" : "";
       return inspectionOutput(host.name, { time, group, ...host.facts });
     }
+    if (script.endsWith(FIND_POOL_FILE)) return host.hasPool === true ? `${POOL_FILE}\n` : "";
     if (script.endsWith("dial-stdio")) return await this.#serveApi(host, stream);
     if (script.includes("--eval")) return await this.#probe(host, stream);
     if (script.includes("cat >package.deb")) return await hold(stream, "");
