@@ -181,3 +181,9 @@ test("an invalid URL is refused, and so is any while a manager would make no cal
   );
   expect((await monitor("set --url-stdin")).stderr).toContain("needs a newer release");
 });
+
+test("without a terminal, the error names the flag that reads the URL", async () => {
+  const { status, stderr } = await monitor("set");
+  expect(stderr).toContain("without a terminal, pass the URL on standard input, with --url-stdin");
+  expect(status).toBe(1);
+});
