@@ -21,7 +21,9 @@ test("goes back past rollbacks that differ only in the migration that they left"
   }
   await shop.output("rollback -p myshop");
   expect(await shop.image()).toBe("web:1");
-  expect((await shop.swarm.skep("rollback -p myshop")).stderr).toContain("no earlier release");
+  expect((await shop.swarm.skep("rollback -p myshop")).stderr).toMatch(
+    /no earlier release .* that no rollback has undone/,
+  );
 });
 
 async function changeByHand(name: string): Promise<void> {

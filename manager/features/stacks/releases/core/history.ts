@@ -129,7 +129,9 @@ export function chooseTarget(
   const target = to === undefined ? defaultTarget(history, digest) : numbered(history, to)?.release;
   if (target === undefined) {
     const missing =
-      to === undefined ? "earlier release that is known to have worked" : `release ${to}`;
+      to === undefined
+        ? "earlier release that is known to have worked, and that no rollback has undone"
+        : `release ${to}`;
     throw new FailedPreconditionError(
       `stack ${stack} has no ${missing}: choose one from \`skep history -p ${stack}\``,
     );
