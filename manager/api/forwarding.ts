@@ -1,7 +1,7 @@
 /**
  * Forwards writes from a follower to the leader. A write fails on a follower before anything is
  * changed; the whole request is then forwarded under a request id, so that it can be retried if the
- * leader is lost on the way.
+ * leader is lost on the way. A handler that changes a host before its write calls `continueAt`.
  */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
@@ -61,6 +61,13 @@ function isRead({ method }: FastifyRequest): boolean {
   return method === "GET" || method === "HEAD";
 }
 
+const continuations = new WeakMap<FastifyRequest, string>();
+
+/** From now on, the leader would get the request with this URL, whose route must do only what is left. */
+export function continueAt(request: FastifyRequest, url: string): void {
+  continuations.set(request, url);
+}
+
 /** Whether to forward the request to the leader after this manager failed with `error`. */
 export function mustForward(request: FastifyRequest, error: unknown): boolean {
   if (isRead(request) || requestIdOf(request) === undefined || isForwarded(request)) return false;
@@ -80,7 +87,8 @@ export async function forward(
   const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === "string" && !CONNECTION_HEADERS.includes(name)) headers.set(name, value);
-  const { method, url } = request;
+  const { method } = request;
+  const url = continuations.get(request) ?? request.url;
   const forwarded = { method, url, headers: Object.fromEntries(headers), body: text };
   const nowMs = context.clock.nowMs();
   const elapsedMs = nowMs - (arrivedAtMs.get(request) ?? nowMs);

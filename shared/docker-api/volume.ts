@@ -159,6 +159,7 @@ export interface VolumeRoutes {
   "POST /skep/v1/volumes/:id/content": { upload: true; response: VolumeCreateResponse };
   "DELETE /skep/v1/volumes/:id": { response: undefined };
   "DELETE /skep/v1/volumes/:id/copies/:copy": { response: undefined };
+  "DELETE /skep/v1/volumes/:id/copies/:copy/snapshots": { response: undefined };
   "POST /skep/v1/volumes/:id/move": { response: BegunOperation };
   "GET /skep/v1/volumes/:id/revert/plan": { response: RevertPlan };
   "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };

@@ -89,6 +89,7 @@ export class ApiFixture {
   changeCount = 0;
   readonly #folder: string;
   readonly #clock: Clock;
+  readonly host: ApiHost;
   readonly server: ApiServer;
   readonly #logStreams: LogStreams;
   readonly #tunnels: ApiManager["tunnels"];
@@ -121,6 +122,7 @@ export class ApiFixture {
     this.events = new EventLog({ store: this.store, clock: this.#clock, features: FEATURES });
     this.engineSocket = options.engineSocket;
     const host = this.#host();
+    this.host = host;
     this.leader = new ReleaseLeader(host, this.store, this.#clock);
     this.server = createApiServer({
       features: FEATURES,

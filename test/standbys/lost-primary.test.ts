@@ -7,6 +7,7 @@ import { abortable } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N2 } from "../backups/operation-world.js";
+import { actAsFollower } from "../setup/follower.js";
 import { asking, RecordsWorld } from "./records-world.js";
 
 const HOUR = 3_600;
@@ -150,6 +151,29 @@ describe("snapshots", () => {
     await site.setState("n2", "ready");
     expect(site.drops).toContain("n2");
     expect(findVolume(site.world.view, "a")).toBeUndefined();
+  });
+
+  test.each([
+    ["leader", false],
+    ["follower", true],
+  ])("go with a volume that has a kept copy, if a %s removes it", async (_, isFollower) => {
+    const site = await RecordsWorld.startWithStandby();
+    const { world } = site;
+    const { frame, id: serviceId, revision } = world.view.serviceByName("db")!;
+    const scaled = { ...frame, Mode: { Replicated: { Replicas: 0 } } };
+    await world.apply({ kind: "update-service", serviceId, revision, frame: scaled });
+    const name = "a.kept-former01";
+    world.ports.disks.push({ node: "n1", id: "former01", name, text: "kept", labels: {} });
+    world.ports.onChange();
+    await world.pass(10);
+    expect(findVolume(world.view, "a")?.copies).toHaveLength(2);
+
+    if (isFollower) actAsFollower(world.api!, () => world.pass(2));
+    expect(await world.skep("volume rm --yes a")).toMatchObject({ status: 0, stderr: "" });
+
+    await world.pass(10);
+    expect(site.drops).toContain("n2");
+    expect(findVolume(world.view, "a")?.copies).toMatchObject([{ name, role: "kept" }]);
   });
 
   test("outlast the engine's removal of the last copy, until `volume rm`", async () => {

@@ -6,6 +6,7 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import type { Volume } from "../../../../shared/records/volume.js";
 import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
+import { continueAt } from "../../../api/forwarding.js";
 import { idempotent } from "../../../api/request-input.js";
 import {
   findVolume,
@@ -64,8 +65,24 @@ export async function removeCopy(
   const order = { kind: "discard", copy: { name, id } } as const;
   await namingNode(node, volumes.carryOut(node.id, order, { signal }));
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
-  if (copy.Role === "current" && before !== undefined && hasSnapshots(store.committed, before))
-    await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
+  if (copy.Role !== "current" || before === undefined || !hasSnapshots(store.committed, before))
+    return;
+  // The copy is gone, so its name would mean another copy to the leader.
+  const copyPath = `/skep/v1/volumes/${encodeURIComponent(key)}/copies/${encodeURIComponent(id)}`;
+  continueAt(request, `${copyPath}/snapshots`);
+  await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
+}
+
+/** The leader's part of a removal that a follower has carried out. A repetition changes nothing. */
+export async function finishRemoval(
+  request: FastifyRequest,
+  context: ApiContext,
+  { copyId, key }: { readonly key: string; readonly copyId: string },
+): Promise<void> {
+  await writerFor(request, context).update((tx) => {
+    const volume = findVolume(tx.view, key);
+    if (volume !== undefined) giveUpSnapshots(tx, volume, copyId);
+  });
 }
 
 function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {

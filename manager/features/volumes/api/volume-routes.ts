@@ -31,7 +31,7 @@ import { hostDataRoutes } from "./host-data-routes.js";
 import { hostPathRoutes } from "./host-path-routes.js";
 import { namingNode } from "./name-node.js";
 import { choiceOf, volumeOperationRoutes } from "./operation-routes.js";
-import { removeCopy } from "./remove-copy.js";
+import { finishRemoval, removeCopy } from "./remove-copy.js";
 import { untilReported } from "./until-reported.js";
 
 export const volumeRoutes: readonly Route[] = [
@@ -81,6 +81,16 @@ export const volumeRoutes: readonly Route[] = [
     handle: async (request, context, reply) => {
       const choice = { ...choiceOf(request), copy: request.params.copy };
       await removeCopy(request, context, choice, disconnection(reply));
+      reply.code(204);
+    },
+  }),
+
+  route("DELETE /skep/v1/volumes/:id/copies/:copy/snapshots", {
+    summary: "Give up the snapshots of a current copy that a follower has removed",
+    role: "admin",
+    isInternal: true,
+    handle: async (request, context, reply) => {
+      await finishRemoval(request, context, { key: pathId(request), copyId: request.params.copy });
       reply.code(204);
     },
   }),
