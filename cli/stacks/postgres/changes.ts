@@ -92,4 +92,9 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
     kind: "fix",
     summary: "A shutdown that hangs after a full disk is ended.",
   },
+  {
+    id: "backup-after-promotion",
+    kind: "fix",
+    summary: "The archive's backup no longer fails just after a change of the primary.",
+  },
 ];

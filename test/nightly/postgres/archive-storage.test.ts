@@ -129,6 +129,16 @@ describeWithEngine("the recipe's archive", (socket) => {
       expect(output).toMatch(/^.*unable to verify certificate.*\nexit 1$/);
     });
 
+    test("has a backup of a primary that has just been promoted", () => {
+      // The backup begins before the checkpoint that follows the promotion.
+      const promote = `touch $PGDATA/standby.signal; pg_ctl restart --silent --log=postgres.log
+        pkill -STOP -f 'postgres: [c]heckpointer'; pg_ctl promote --silent; ${KEEP}
+        await 'psql -c "select wait_event from pg_stat_activity" | grep CheckpointStart'
+        pkill -CONT -f 'postgres: [c]heckpointer'`;
+      const steps = [withS3("us-east-1"), BUCKET, WITH_DATABASE, promote, UNTIL_BACKED_UP];
+      expect(run(...steps, "field '.spans | length'")).toBe("1");
+    });
+
     test("repeats requests that are throttled", () => {
       const storage = withS3("us-east-1 throttles");
       expect(run(storage, BUCKET, WITH_DATABASE, KEEP, UNTIL_BACKED_UP, RESTORE_A_ROW)).toBe(
