@@ -74,3 +74,12 @@ test("several errors get one piece of advice", () => {
     "no such service: a\nno such service: b\nRun 'skep service ls' to see which exist.",
   );
 });
+
+test.each([
+  ["key.v1", true],
+  ["key", false],
+])("a deployment is advised for the secret %s in use: %s", (name, isAdvised) => {
+  const advised = withNextStep(`secret '${name}' is in use by the following service: migrate`);
+  expect(advised.includes("'skep deploy'")).toBe(isAdvised);
+  expect(advised).toContain(`--secret-rm ${name} SERVICE`);
+});

@@ -27,6 +27,10 @@ const NEXT_STEPS: readonly (readonly [pattern: RegExp, advice: string])[] = [
     "Choose another name. 'skep network ls' shows those that are taken. If Compose has made it on this host, 'docker compose down' removes it, and keeps named volumes and directories.",
   ],
   [
+    /(secret|config) '(\S+\.v\d+)' is in use by the following/,
+    "If a rotation has replaced it, run 'skep deploy', because a job keeps it until then. Otherwise take it out of each service first, with 'skep service update --$1-rm $2 SERVICE'.",
+  ],
+  [
     /(secret|config) '(\S+)' is in use by the following/,
     "Take it out of each service first, with 'skep service update --$1-rm $2 SERVICE'.",
   ],
