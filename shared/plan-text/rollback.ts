@@ -10,7 +10,7 @@ import { volumeMoveLines } from "./volume-moves.js";
 /** Says what becomes of the data. */
 export function rollbackDataNote({ Migrations, Snapshot, Target }: RollbackPlan): string {
   if (Snapshot?.IsRestored === true)
-    return "The changed services and those of the volumes stop meanwhile. What was written since the snapshot is set aside in kept copies.";
+    return "The changed services and those of the volumes stop meanwhile. What was written since the snapshot is set aside in kept copies. Other data does not go back, such as that of Skep's PostgreSQL.";
   return (
     migrationNote({ Stack: Target.Stack, Migrations }) ??
     "A rollback runs no migration again and undoes none: the data in volumes stays as it is."
