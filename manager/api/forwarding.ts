@@ -63,9 +63,13 @@ function isRead({ method }: FastifyRequest): boolean {
 
 const continuations = new WeakMap<FastifyRequest, string>();
 
-/** From now on, the leader would get the request with this URL, whose route must do only what is left. */
-export function continueAt(request: FastifyRequest, url: string): void {
+/**
+ * From now on, the leader would get the request with this URL, whose route must do only what is left.
+ * The timeout begins again, because the work so far may have used it up.
+ */
+export function continueAt(request: FastifyRequest, { clock }: ApiContext, url: string): void {
   continuations.set(request, url);
+  arrivedAtMs.set(request, clock.nowMs());
 }
 
 /** Whether to forward the request to the leader after this manager failed with `error`. */

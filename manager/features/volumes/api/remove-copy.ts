@@ -69,7 +69,7 @@ export async function removeCopy(
     return;
   // The copy is gone, so its name would mean another copy to the leader.
   const copyPath = `/skep/v1/volumes/${encodeURIComponent(key)}/copies/${encodeURIComponent(id)}`;
-  continueAt(request, `${copyPath}/snapshots`);
+  continueAt(request, context, `${copyPath}/snapshots`);
   await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
 }
 
