@@ -10,6 +10,7 @@ import {
   type ErrorCode,
   NoLeaderError,
   OutcomeUnknownError,
+  UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
 import { newId } from "../../shared/model/ids.js";
@@ -61,14 +62,25 @@ function isRead({ method }: FastifyRequest): boolean {
   return method === "GET" || method === "HEAD";
 }
 
-const continuations = new WeakMap<FastifyRequest, string>();
+interface Continuation {
+  /** Its route must do only what is left, also when the next leader repeats it. */
+  readonly url: string;
+  /** What has already happened. The error begins with it if no leader answers. */
+  readonly progress?: string;
+}
+
+const continuations = new WeakMap<FastifyRequest, Continuation>();
 
 /**
- * From now on, the leader would get the request with this URL, whose route must do only what is left.
+ * From now on, the leader would get the request with another URL.
  * The timeout begins again, because the work so far may have used it up.
  */
-export function continueAt(request: FastifyRequest, { clock }: ApiContext, url: string): void {
-  continuations.set(request, url);
+export function continueAt(
+  request: FastifyRequest,
+  { clock }: ApiContext,
+  continuation: Continuation,
+): void {
+  continuations.set(request, continuation);
   arrivedAtMs.set(request, clock.nowMs());
 }
 
@@ -80,7 +92,7 @@ export function mustForward(request: FastifyRequest, error: unknown): boolean {
 
 /**
  * @param tried.failure error of this manager's own attempt, if it made one.
- * @throws NoLeaderError, OutcomeUnknownError, and what the connection to the leader throws.
+ * @throws NoLeaderError, OutcomeUnknownError, UnavailableError, and what the connection to the leader throws.
  */
 export async function forward(
   request: FastifyRequest,
@@ -92,7 +104,7 @@ export async function forward(
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === "string" && !CONNECTION_HEADERS.includes(name)) headers.set(name, value);
   const { method } = request;
-  const url = continuations.get(request) ?? request.url;
+  const { progress, url = request.url } = continuations.get(request) ?? {};
   const forwarded = { method, url, headers: Object.fromEntries(headers), body: text };
   const nowMs = context.clock.nowMs();
   const elapsedMs = nowMs - (arrivedAtMs.get(request) ?? nowMs);
@@ -101,6 +113,8 @@ export async function forward(
   try {
     return await manager.forward(forwarded, Math.max(MIN_TIMEOUT_MS, leftMs));
   } catch (error) {
+    if (progress !== undefined && error instanceof ClusterError)
+      throw new UnavailableError(`${progress}: ${error.message}`);
     // This manager's own attempt may have been committed, so the client must not conclude that nothing has changed.
     const wasUnknown = codeOf(tried.failure) === "outcome-unknown";
     if (!wasUnknown || !(error instanceof NoLeaderError)) throw error;

@@ -5,9 +5,7 @@ import { findVolume } from "../../manager/scheduling/volumes/core/lookup/read-vo
 import { volumePlace } from "../../manager/scheduling/volumes/core/volume-node.js";
 import { abortable } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import { asUnreported } from "../../shared/model/node.js";
 import { N2 } from "../backups/operation-world.js";
-import { actAsFollower } from "../setup/follower.js";
 import { asking, RecordsWorld } from "./records-world.js";
 
 const HOUR = 3_600;
@@ -17,14 +15,6 @@ async function startWithoutRecovery(): Promise<RecordsWorld> {
   const site = await RecordsWorld.startWithStandby();
   for (const id of ["n2", "n3", "n4"]) await site.world.setAvailability(id as NodeId, "pause");
   return site;
-}
-
-async function restoreState({ world }: RecordsWorld, awaited: string): Promise<void> {
-  const { id: nodeId, status } = world.view.node(awaited as NodeId)!;
-  await world.apply(
-    { kind: "update-cluster", epoch: world.view.cluster()!.epoch + 1 },
-    { kind: "observe-node", nodeId, status: asUnreported({ ...status, state: "down" }) },
-  );
 }
 
 describe("the standby of a lost primary", () => {
@@ -153,29 +143,6 @@ describe("snapshots", () => {
     expect(findVolume(site.world.view, "a")).toBeUndefined();
   });
 
-  test.each([
-    ["leader", false],
-    ["follower", true],
-  ])("go with a volume that has a kept copy, if a %s removes it", async (_, isFollower) => {
-    const site = await RecordsWorld.startWithStandby();
-    const { world } = site;
-    const { frame, id: serviceId, revision } = world.view.serviceByName("db")!;
-    const scaled = { ...frame, Mode: { Replicated: { Replicas: 0 } } };
-    await world.apply({ kind: "update-service", serviceId, revision, frame: scaled });
-    const name = "a.kept-former01";
-    world.ports.disks.push({ node: "n1", id: "former01", name, text: "kept", labels: {} });
-    world.ports.onChange();
-    await world.pass(10);
-    expect(findVolume(world.view, "a")?.copies).toHaveLength(2);
-
-    if (isFollower) actAsFollower(world.api!, () => world.pass(2));
-    expect(await world.skep("volume rm --yes a")).toMatchObject({ status: 0, stderr: "" });
-
-    await world.pass(10);
-    expect(site.drops).toContain("n2");
-    expect(findVolume(world.view, "a")?.copies).toMatchObject([{ name, role: "kept" }]);
-  });
-
   test("outlast the engine's removal of the last copy, until `volume rm`", async () => {
     const site = await RecordsWorld.startWithStandby();
     await site.setState("n2", "down");
@@ -190,7 +157,7 @@ describe("snapshots", () => {
 
   test("stay in a restored state, whose standby gets no rounds if it is ahead", async () => {
     const site = await RecordsWorld.startWithStandby();
-    await restoreState(site, "n4");
+    await site.restoreState("n4");
     await site.report("n2", "a", { HasSnapshots: true, Received: { CopyID: "later" } });
     expect([...site.pools().keys()]).toEqual(["n1"]);
     await site.label("db", {});

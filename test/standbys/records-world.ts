@@ -5,7 +5,7 @@ import { poolsByNode } from "../../manager/scheduling/volumes/core/pool-assignme
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { ReplicationReport } from "../../shared/docker-api/pool.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
-import { SHUTS_DOWN } from "../../shared/model/node.js";
+import { asUnreported, SHUTS_DOWN } from "../../shared/model/node.js";
 import type { Volume } from "../../shared/records/volume.js";
 import { OperationWorld } from "../backups/operation-world.js";
 
@@ -92,6 +92,16 @@ export class RecordsWorld {
     await this.setState(node, "down");
     await this.world.apply({ kind: "remove-node", nodeId: node as NodeId });
     await this.world.pass(1);
+  }
+
+  /** @param awaited a node that has not reported since the restore */
+  async restoreState(awaited: string): Promise<void> {
+    const { world } = this;
+    const { id: nodeId, status } = world.view.node(awaited as NodeId)!;
+    await world.apply(
+      { kind: "update-cluster", epoch: world.view.cluster()!.epoch + 1 },
+      { kind: "observe-node", nodeId, status: asUnreported({ ...status, state: "down" }) },
+    );
   }
 
   volume(key = "a"): Volume {

@@ -19,7 +19,11 @@ import type { StoreView } from "../../../store/core/view.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { VOLUME_ACCESS } from "../memory.js";
 import { afterRemoval } from "../operations/core/standbys/drop-snapshots.js";
-import { type CopyChoice, copyToAccess } from "../operations/core/user-requests/choose-copy.js";
+import {
+  type CopyChoice,
+  copyToAccess,
+  matchingCopies,
+} from "../operations/core/user-requests/choose-copy.js";
 import { isOnNoNode } from "../operations/core/user-requests/list-volumes.js";
 import {
   checkIdle,
@@ -42,6 +46,9 @@ export async function removeCopy(
     return;
   }
   const copy = await readCommitted(context, (view) => copyToRemove(view, choice));
+  // Once the current copy is gone, its name would mean another copy to a leader.
+  if (copy.Role === "current" && copy.CopyID !== undefined)
+    continueAt(request, context, { url: `${pathOf(copy)}?node=${copy.NodeID}&ifPresent=1` });
   if (isOnNoNode(copy)) {
     await writerFor(request, context).update(
       (tx) => forget(tx, choice),
@@ -67,13 +74,30 @@ export async function removeCopy(
   await untilReported(context, node.id, (details) => details[name]?.ID !== id);
   if (copy.Role !== "current" || before === undefined || !hasSnapshots(store.committed, before))
     return;
-  // The copy is gone, so its name would mean another copy to the leader.
-  const copyPath = `/skep/v1/volumes/${encodeURIComponent(key)}/copies/${encodeURIComponent(id)}`;
-  continueAt(request, context, `${copyPath}/snapshots`);
+  continueAt(request, context, {
+    url: `${pathOf(copy)}/snapshots`,
+    progress: `volume ${name} was removed from ${copy.Hostname}, but its snapshots may remain`,
+  });
   await writerFor(request, context).update((tx) => giveUpSnapshots(tx, before, id));
 }
 
-/** The leader's part of a removal that a follower has carried out. A repetition changes nothing. */
+/** Removes a current copy for a follower. A former leader may have done so already. */
+export async function removeIfPresent(
+  request: FastifyRequest,
+  context: ApiContext,
+  choice: CopyChoice & { readonly copy: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const { copy, volume } = choice;
+  const copies = await readCommitted(context, (view) => matchingCopies(view, { copy, volume }));
+  if (copies.length > 0) await removeCopy(request, context, choice, signal);
+  else await finishRemoval(request, context, { key: volume, copyId: copy });
+}
+
+/**
+ * The last step of a removal that another manager has carried out. A repetition changes nothing.
+ * The copy may still be listed, because its node can be lost before it has reported the removal.
+ */
 export async function finishRemoval(
   request: FastifyRequest,
   context: ApiContext,
@@ -83,6 +107,10 @@ export async function finishRemoval(
     const volume = findVolume(tx.view, key);
     if (volume !== undefined) giveUpSnapshots(tx, volume, copyId);
   });
+}
+
+function pathOf({ CopyID = "", Key = "" }: ClusterVolume): string {
+  return `/skep/v1/volumes/${encodeURIComponent(Key)}/copies/${encodeURIComponent(CopyID)}`;
 }
 
 function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {

@@ -31,7 +31,7 @@ import { hostDataRoutes } from "./host-data-routes.js";
 import { hostPathRoutes } from "./host-path-routes.js";
 import { namingNode } from "./name-node.js";
 import { choiceOf, volumeOperationRoutes } from "./operation-routes.js";
-import { finishRemoval, removeCopy } from "./remove-copy.js";
+import { finishRemoval, removeCopy, removeIfPresent } from "./remove-copy.js";
 import { untilReported } from "./until-reported.js";
 
 export const volumeRoutes: readonly Route[] = [
@@ -80,7 +80,8 @@ export const volumeRoutes: readonly Route[] = [
     audit: "request",
     handle: async (request, context, reply) => {
       const choice = { ...choiceOf(request), copy: request.params.copy };
-      await removeCopy(request, context, choice, disconnection(reply));
+      const remove = queryFlag(request, "ifPresent") ? removeIfPresent : removeCopy;
+      await remove(request, context, choice, disconnection(reply));
       reply.code(204);
     },
   }),
