@@ -1,6 +1,7 @@
 /** Gives the tasks of one of the cluster's own services a folder, through which the agent drives them. */
 import type { ServiceFrame } from "../../shared/docker-api/service-spec.js";
 import type { TaskId } from "../../shared/model/ids.js";
+import { delegateTo } from "./delegate.js";
 import type { Engine, TaskRun } from "./engine.js";
 
 interface Folders {
@@ -18,7 +19,7 @@ interface OwnService {
 }
 
 interface WithFolders {
-  readonly methods: Omit<Engine, "observe" | "start" | "stop">;
+  readonly methods: Engine;
   readonly has: (taskId: TaskId) => Promise<boolean>;
   readonly forget: (taskId: TaskId) => Promise<void>;
 }
@@ -29,13 +30,8 @@ export function withFolders(engine: Engine, folders: Folders, service: OwnServic
   const forget = async (taskId: TaskId): Promise<void> => {
     if ((await tasks()).delete(taskId)) await folders.remove(taskId);
   };
-  const methods: WithFolders["methods"] = {
-    ...(engine.images && { images: engine.images }),
-    ...(engine.networks && { networks: engine.networks }),
-    ...(engine.prober && { prober: engine.prober }),
-    ping: (signal) => engine.ping(signal),
-    describe: (signal) => engine.describe(signal),
-    events: (signal) => engine.events(signal),
+  const methods: Engine = {
+    ...delegateTo(engine),
     list: async (signal) => [...new Set([...(await engine.list(signal)), ...(await tasks())])],
     prepare: async (run, signal) => {
       if (!isTaskOf(service, run)) return await engine.prepare(run, signal);

@@ -10,6 +10,7 @@ import type { TaskId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { TaskObservation } from "../../engine/core/observation.js";
+import { delegateTo } from "../../engine/delegate.js";
 import type { Engine } from "../../engine/engine.js";
 import type { KernelFiles } from "../../protection/kernel-files.js";
 import type { DiskGuard } from "./disk-guard.js";
@@ -41,20 +42,12 @@ export class GuardedTasks {
     this.#options = options;
     const { engine } = options;
     this.engine = {
-      ...(engine.images && { images: engine.images }),
-      ...(engine.networks && { networks: engine.networks }),
-      ...(engine.prober && { prober: engine.prober }),
-      ping: (signal) => engine.ping(signal),
-      describe: (signal) => engine.describe(signal),
-      events: (signal) => engine.events(signal),
-      list: (signal) => engine.list(signal),
-      prepare: (run, signal) => engine.prepare(run, signal),
+      ...delegateTo(engine),
       start: async (id, signal) => await this.#follow(id, await engine.start(id, signal), signal),
       observe: async (id, signal) =>
         await this.#follow(id, await engine.observe(id, signal), signal),
       stop: async (id, stop, signal) =>
         await this.#follow(id, await engine.stop(id, stop, signal), signal),
-      release: async (id) => await engine.release?.(id),
       remove: async (id, signal) => {
         await engine.remove(id, signal);
         this.#unwatch(id);

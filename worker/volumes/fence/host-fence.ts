@@ -17,6 +17,7 @@ import type { PoolAssignments } from "../../../shared/model/standby/replication.
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { TaskObservation } from "../../engine/core/observation.js";
+import { delegateTo } from "../../engine/delegate.js";
 import type { Engine } from "../../engine/engine.js";
 import type { AssignedPool } from "../assigned-pool.js";
 import {
@@ -159,13 +160,7 @@ export class HostFence implements Fence {
   /** An engine that starts a task on a leased copy only behind its gate, and shows the fence which tasks have ended. */
   guard(engine: Engine): Engine {
     return {
-      ...(engine.images && { images: engine.images }),
-      ...(engine.networks && { networks: engine.networks }),
-      ...(engine.prober && { prober: engine.prober }),
-      ping: (signal) => engine.ping(signal),
-      events: (signal) => engine.events(signal),
-      prepare: (run, signal) => engine.prepare(run, signal),
-      release: async (id) => await engine.release?.(id),
+      ...delegateTo(engine),
       describe: async (signal) => {
         const description = await engine.describe(signal);
         this.#host = { ...description, Hostname: this.#options.hostname };
