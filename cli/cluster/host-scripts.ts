@@ -222,6 +222,8 @@ const INSTALLED = [
   "run/skep_tasks",
 ];
 
+export const POOL_FILE = "/var/lib/skep/pool/pool.btrfs";
+
 /** The host has left its cluster before. Docker stays, with its images and volumes, and so does a pool with data. */
 export const UNINSTALL = uninterrupted(`case $(status_of skep) in
   "" | not-installed*)
@@ -230,14 +232,13 @@ export const UNINSTALL = uninterrupted(`case $(status_of skep) in
     groupdel skep || :
     cd /
     rm -rf ${INSTALLED.join(" ")}
-    if [ -e var/lib/skep/pool/pool.btrfs ]; then
+    if [ -e ${POOL_FILE} ]; then
       find var/lib/skep -mindepth 1 -maxdepth 1 ! -name pool -exec rm -rf {} +
     else rm -rf var/lib/skep run/skep_pools; fi
     systemctl daemon-reload ;;
   *) apt_get purge skep ;;
 esac`);
 
-export const POOL_FILE = "/var/lib/skep/pool/pool.btrfs";
 /** Prints the file's name if it exists. */
 export const FIND_POOL_FILE = `[ ! -e ${POOL_FILE} ] || echo ${POOL_FILE}`;
 
