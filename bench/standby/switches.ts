@@ -5,8 +5,8 @@
  * taken an order. That includes the start of the applications, and the removal of the former
  * copies.
  *
- * By timestamps added for one run, the engine's stop and the applications' start take over half of
- * the time.
+ * By timestamps added for one run, the engine's stop and the applications' start take about four
+ * tenths of the time.
  */
 import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";

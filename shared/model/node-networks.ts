@@ -1,6 +1,7 @@
 /**
- * The network state that a node receives: the networks of its tasks, the ingress network, and the
- * published ports. The node computes its kernel configuration and its DNS records from this alone.
+ * The network state that a node receives: the networks of its tasks and of the services whose standby
+ * it is, the ingress network, and the published ports. The node computes its kernel configuration and its
+ * DNS records from this alone.
  * Addresses are plain text, IPv4 or IPv6.
  */
 import type { Encryption } from "./encryption-switch.js";

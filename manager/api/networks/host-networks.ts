@@ -19,7 +19,7 @@ const SHORT_ID = 12;
 
 type Containers = Record<string, EndpointResource>;
 
-/** As in Docker, a host that cannot read the cluster's state shows the networks of its tasks. */
+/** As in Docker, a host that cannot read the cluster's state shows the networks that it has joined. */
 export function servedNetworks({ host }: ApiContext, filters: Filters): readonly NetworkInspect[] {
   return (host.networks?.() ?? [])
     .map(showServed)
