@@ -92,8 +92,14 @@ function emptyEngine(wanted: Set<string>) {
     prepare: () => Promise.resolve({ attachments: [declaration], resolvConf: "" }),
     reportEngineFirewall: () => undefined,
   };
-  const options = { client, identity, plane, logger: silentLogger };
-  return { calls, networks: new OverlayNetworks(options as unknown as OverlayNetworksOptions) };
+  const logged: string[] = [];
+  const logger = { ...silentLogger, info: (_: object, message: string) => logged.push(message) };
+  const options = { client, identity, plane, logger };
+  return {
+    calls,
+    logged,
+    networks: new OverlayNetworks(options as unknown as OverlayNetworksOptions),
+  };
 }
 
 test("a task uses the network that was created in advance", async () => {
@@ -111,7 +117,8 @@ test("a network is removed again if the node has left it during its creation in 
 });
 
 test("a network that is not set up on the host is left to its first task", async () => {
-  const { calls, networks } = emptyEngine(new Set(["other"]));
+  const { calls, logged, networks } = emptyEngine(new Set(["other"]));
   await networks.prefetch("other", signal);
   expect(calls).toEqual([]);
+  expect(logged).toEqual(["cannot create a network in advance"]);
 });
