@@ -89,10 +89,20 @@ test.each([
   ["failover", "lost-host"],
   ["load balancer", "address"],
   ["getting started", "first-site"],
+  ["security updates reboot", "maintenance"],
 ])("the search for %j finds %s first", (query, topic) => {
   // As `skep docs` does, which shows the page that the words name.
   const { page } = findTopic(MANUAL, query.split(" ")) ?? SEARCH.find(query)[0] ?? {};
   expect(page?.topic).toBe(topic);
+});
+
+test.each([
+  ["502 error", "502-503-or-504"],
+  ["certificate error", "a-certificate-error"],
+  ["404 error", "404"],
+])("the search for %j finds its section on troubleshooting", (query, section) => {
+  const found = SEARCH.find(query).find(({ page }) => page.topic === "troubleshooting");
+  expect(found?.section).toContain(section);
 });
 
 test("words of a page's title show the page, although the first word is its topic", () => {

@@ -22,6 +22,8 @@ const RESULTS_MAX = 6;
 /** A page that has a word in its title is about it, while a page with the word in its text may only mention it. */
 const FIELD_WEIGHTS = { title: 4, headings: 2, introduction: 1, text: 1 };
 
+type Fields = Partial<Record<keyof typeof FIELD_WEIGHTS, string>>;
+
 /** Most readers want a guide. A page has the weight of the first pattern that matches its path. */
 const PAGE_WEIGHTS = [
   { paths: /^docs\/guides\//, weight: 1 },
@@ -31,11 +33,7 @@ const PAGE_WEIGHTS = [
 
 export class ManualSearch {
   readonly #pages: readonly { readonly page: Page; readonly passages: readonly Passage[] }[];
-  readonly #index = new MiniSearch({
-    fields: Object.keys(FIELD_WEIGHTS),
-    tokenize: wordsOf,
-    processTerm: termOf,
-  });
+  readonly #index = createIndex();
 
   constructor(manual: Manual) {
     this.#pages = manual.pages().map((page) => ({ page, passages: passagesOf(page.text) }));
@@ -53,7 +51,6 @@ export class ManualSearch {
   /** @returns the best pages, each once, and the best first */
   find(query: string): SearchResult[] {
     const found = this.#index.search(query, {
-      boost: FIELD_WEIGHTS,
       boostDocument: (id: number) => weightOf(this.#pages[id]?.page.path ?? ""),
     });
     return found
@@ -69,19 +66,36 @@ function weightOf(path: string): number {
 
 /** A reader begins at the top of a page whose title has most words of the query. */
 function bestPlace(page: Page, passages: readonly Passage[], query: string): SearchResult {
-  const places = passages.flatMap(({ heading, lines, section }) =>
-    lines.map((context) => ({ heading, section, context })),
-  );
-  const index = new MiniSearch({
-    fields: ["heading", "context"],
-    tokenize: wordsOf,
-    processTerm: termOf,
-  });
-  index.addAll(places.map((place, id) => ({ id, ...place })));
   const terms = termsOf(query);
   const titleTerms = termsOf(`${page.topic} ${page.title}`);
   const isAboutQuery = terms.filter((term) => titleTerms.includes(term)).length >= terms.length / 2;
-  const best = isAboutQuery ? undefined : index.search(query)[0];
-  const { context = "", section = "" } = places[(best?.id as number | undefined) ?? 0] ?? {};
-  return { page, section, context };
+  const filled = passages.filter(({ lines }) => lines.length > 0);
+  const best = isAboutQuery ? undefined : bestMatch(filled, query, fieldsOf);
+  const { lines = [], section = "" } = best ?? filled[0] ?? {};
+  const line = best && bestMatch(lines, query, (text) => ({ text }));
+  return { page, section, context: line ?? lines[0] ?? "" };
+}
+
+function fieldsOf({ heading, lines }: Passage): Fields {
+  return { headings: heading, text: lines.join(" ") };
+}
+
+function bestMatch<T>(
+  items: readonly T[],
+  query: string,
+  toFields: (item: T) => Fields,
+): T | undefined {
+  const index = createIndex();
+  index.addAll(items.map((item, id) => ({ id, ...toFields(item) })));
+  const [best] = index.search(query);
+  return best && items[best.id as number];
+}
+
+function createIndex(): MiniSearch {
+  return new MiniSearch({
+    fields: Object.keys(FIELD_WEIGHTS),
+    tokenize: wordsOf,
+    processTerm: termOf,
+    searchOptions: { boost: FIELD_WEIGHTS },
+  });
 }
