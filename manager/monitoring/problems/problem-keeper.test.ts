@@ -11,10 +11,12 @@ import {
 } from "../../../shared/core/time.js";
 import type { Problem, ProblemList } from "../../../shared/docker-api/problem.js";
 import { SHUTS_DOWN } from "../../../shared/model/node.js";
+import { REBOOT_KEY } from "../../../shared/records/reboot.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { change } from "../../../test/store/writes.js";
 import { NotificationLog } from "../../features/notifications/notification-log.js";
 import { listRecords } from "../../store/records/core/read-records.js";
+import { createRecord } from "../../store/records/write-records.js";
 import { Damping } from "./core/damping.js";
 import { planProblems } from "./core/plan-problems.js";
 
@@ -86,6 +88,23 @@ test("short absences and a reboot open nothing", async () => {
   await hostIs("ready", MINUTE_MS);
   expect(notified()).toEqual([]);
 });
+
+test.each([
+  ["drain", []],
+  ["active", ["opened"]],
+])(
+  "after a reboot has stopped at a host, its outage as %s gives %j",
+  async (availability, events) => {
+    const Turn = { NodeID: swarm.nodeId("n1"), Availability: "active", Ready: {} };
+    const facts = { holder: "", renewals: 1, progress: { Done: [], Commands: {}, Turn } };
+    await swarm.api.store.update((tx) =>
+      createRecord(tx, { kind: "reboot", key: REBOOT_KEY, facts }),
+    );
+    await swarm.skep(`node update --availability ${availability} n1`);
+    await hostIs("down", MINUTE_MS);
+    expect(notified()).toEqual(events);
+  },
+);
 
 test.each([
   [15 * SECOND_MS, ["opened"]],

@@ -10,14 +10,13 @@ import {
 } from "../../../../../shared/model/node.js";
 import { majorityOf } from "../../../../../shared/model/quorum.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { listRecords } from "../../../../store/records/core/read-records.js";
 import { DAMPING_MS } from "../damping.js";
 import { type CoreFinding, type Finding, findingKey, type RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
 
 /** A host that has announced its shutdown is usually rebooting. */
 const REBOOT_MS = 5 * MINUTE_MS;
-/** A user is working on a host that is drained, or whose turn in `cluster reboot` has begun. */
+/** A user is working on a host that is drained. `skep cluster reboot` also drains its host first. */
 const MAINTENANCE_MS = 15 * MINUTE_MS;
 
 export function findDownNodes({ absentManagers, view }: RuleInput): CoreFinding[] {
@@ -25,7 +24,6 @@ export function findDownNodes({ absentManagers, view }: RuleInput): CoreFinding[
     .nodes()
     .filter((node) => node.status.state !== "ready" || absentManagers.has(node.id));
   if (absent.length === 0) return [];
-  const [reboot] = listRecords(view, "reboot");
   const argumentOf = nodeArguments(view);
   const managers = view.nodes().filter((node) => node.manager !== undefined);
   return absent.map((node) => ({
@@ -35,7 +33,7 @@ export function findDownNodes({ absentManagers, view }: RuleInput): CoreFinding[
     ...(absentManagers.get(node.id) === "locked"
       ? describeLocked(node)
       : describeAbsent(node, argumentOf(node), managers)),
-    opensAfterMs: expectedAbsenceMs(node, reboot?.facts.progress.Turn?.NodeID),
+    opensAfterMs: expectedAbsenceMs(node),
     causedBy: node.status.state === "ready" ? [findingKey("node.network", nodeHostname(node))] : [],
   }));
 }
@@ -74,8 +72,8 @@ export function downNodeKeys(view: StoreView, nodes: readonly Node[]): string[] 
   return nodes.map(nodeArguments(view)).map((name) => findingKey("node.down", name));
 }
 
-function expectedAbsenceMs(node: Node, rebootingId: string | undefined): number {
-  if (rebootingId === node.id || nodeAvailability(node) === "drain") return MAINTENANCE_MS;
+function expectedAbsenceMs(node: Node): number {
+  if (nodeAvailability(node) === "drain") return MAINTENANCE_MS;
   return node.status.message === SHUTS_DOWN ? REBOOT_MS : DAMPING_MS;
 }
 
