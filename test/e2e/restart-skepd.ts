@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { form } from "./cluster/labs.js";
 import { HOSTS, type TestCluster } from "./cluster/test-cluster.js";
 import { eventuallyPasses } from "./eventually.js";
-import { LAST_RELEASE, releaseSkepd } from "./release-package.js";
+import { releaseSkepd } from "./release-package.js";
 
 /** Without a program, the host gets this checkout's. */
 export async function restartSkepd(
@@ -16,8 +16,8 @@ export async function restartSkepd(
   await lab.start(host, "skepd", program);
 }
 
-export async function formOnLastRelease(cluster: TestCluster): Promise<void> {
-  const skepd = await releaseSkepd(LAST_RELEASE);
+export async function formOnRelease(cluster: TestCluster, commit: string): Promise<void> {
+  const skepd = await releaseSkepd(commit);
   await Promise.all(HOSTS.map((host) => restartSkepd(cluster, host, { skepd })));
   await form(cluster, { managers: 3 });
 }

@@ -19,7 +19,7 @@ import { useFaultsLab } from "../cluster/labs.js";
 import { HOSTS } from "../cluster/test-cluster.js";
 import { eventuallyPasses } from "../eventually.js";
 import { LAST_RELEASE, releaseMissing, releaseSkep } from "../release-package.js";
-import { formOnLastRelease, restartSkepd, upgradeHosts } from "../restart-skepd.js";
+import { formOnRelease, restartSkepd, upgradeHosts } from "../restart-skepd.js";
 
 /** The first run on a machine makes the images, and builds the last release. */
 const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
@@ -59,7 +59,7 @@ describeWithLab("the shop", () => {
     }
 
     beforeAll(async () => {
-      await formOnLastRelease(cluster);
+      await formOnRelease(cluster, LAST_RELEASE);
       shop = await LabShop.prepare(cluster.lab, new AbortController().signal);
       orders = new OrderBook(shop);
       for (const host of HOSTS) await importResticImage(cluster.engineOn(host));

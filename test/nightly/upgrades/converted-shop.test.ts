@@ -1,4 +1,4 @@
-// A shop that the last release has deployed with its copy of the PostgreSQL recipe is upgraded and converted under orders.
+// A shop that release 0.5.0 has deployed with its copy of the PostgreSQL recipe is upgraded and converted under orders.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,8 +9,9 @@ import { SHOP_FOLDER, whyNoArchives } from "../../../deploy/demo/shop/archives.j
 import { isWhole, LabShop, RECIPE_FOLDER } from "../../../deploy/demo/shop/lab-shop.js";
 import { scratchFolder } from "../../../deploy/lab/record.js";
 import { useFaultsLab } from "../../e2e/cluster/labs.js";
-import { LAST_RELEASE, releaseMissing, releaseSkep } from "../../e2e/release-package.js";
-import { formOnLastRelease, upgradeHosts } from "../../e2e/restart-skepd.js";
+import { releaseMissing, releaseSkep } from "../../e2e/release-package.js";
+import { formOnRelease, upgradeHosts } from "../../e2e/restart-skepd.js";
+import { RELEASE_WITH_COPIES } from "../../recipe-project.js";
 import { adviceIn } from "../../setup/advice.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { OrderBook } from "../../shop/order-book.js";
@@ -22,11 +23,11 @@ function edit(path: string, text: string | RegExp, replacement: string): void {
   writeFileSync(path, before.replace(text, replacement));
 }
 
-/** A copy of the example, to which the last release has added its recipe, and a user has added a setting. */
+/** A copy of the example, to which release 0.5.0 has added its recipe, and a user has added a setting. */
 async function writeProject(folder: string): Promise<{ folder: string; recipe: string }> {
   cpSync(SHOP_FOLDER, folder, { recursive: true });
   edit(join(folder, "compose.yaml"), /^ {2}db:\n {4}x-postgres: .*$/m, "");
-  const [node, skep] = await releaseSkep(LAST_RELEASE);
+  const [node, skep] = await releaseSkep(RELEASE_WITH_COPIES);
   execFileSync(node, [skep, "add", "postgres"], { cwd: folder });
   const recipe = join(folder, "postgres");
   edit(join(recipe, "postgresql.conf"), "timezone = 'UTC'", "timezone = 'Europe/Oslo'");
@@ -34,17 +35,17 @@ async function writeProject(folder: string): Promise<{ folder: string; recipe: s
 }
 
 describeWithLab("the shop", () => {
-  describeIf("of the last release", whyNoArchives() ?? releaseMissing(LAST_RELEASE), () => {
+  describeIf("of release 0.5.0", whyNoArchives() ?? releaseMissing(RELEASE_WITH_COPIES), () => {
     const cluster = useFaultsLab({ managers: 0 });
 
     test("keeps its setting and every order", { timeout: SET_UP_TIMEOUT_MS }, async () => {
-      await formOnLastRelease(cluster);
+      await formOnRelease(cluster, RELEASE_WITH_COPIES);
       const project = await writeProject(mkdtempSync(join(scratchFolder(cluster.dir), "shop-")));
       const shop = await LabShop.prepare(cluster.lab, new AbortController().signal, project);
       const orders = new OrderBook(shop);
       const tasks = async () => (await shop.waitUntil("all tasks", isWhole)).running.toSorted();
       const { program } = shop;
-      shop.program = await releaseSkep(LAST_RELEASE);
+      shop.program = await releaseSkep(RELEASE_WITH_COPIES);
       await shop.deploy("VERSION=1");
       shop.program = program;
 
