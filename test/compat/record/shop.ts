@@ -1,6 +1,6 @@
 /**
- * Records the manager of a project with the recipe of PostgreSQL: two releases, volumes with kept copies,
- * backups in a repository, a move that has not ended, and a lost host. It needs a laboratory.
+ * Records the manager of a project with the recipe of PostgreSQL: two releases, a service that has run once,
+ * volumes with kept copies, backups in a repository, a move that has not ended, and a lost host. It needs a laboratory.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -44,6 +44,10 @@ services:
     deploy:
       placement: { constraints: [node.hostname != host3] }
       update_config: { monitor: 1s }
+  prepare:
+    image: skep/busybox:1
+    pull_policy: never
+    command: ["true"]
 configs:
   motto: { file: motto.txt }
 volumes:
