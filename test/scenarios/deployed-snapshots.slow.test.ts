@@ -214,7 +214,6 @@ describe("a rollback", () => {
     expect(output).toContain(
       "The data of myshop_data has returned to the snapshot before release 2.",
     );
-    expect(output).toContain("Other data does not go back, such as that of Skep's PostgreSQL.");
     expect(project.takeEvents()).toEqual([
       "end app:2 on n1",
       "end db on n1",

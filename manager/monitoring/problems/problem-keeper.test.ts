@@ -95,7 +95,7 @@ test.each([
 ])(
   "after a reboot has stopped at a host, its outage as %s gives %j",
   async (availability, events) => {
-    const Turn = { NodeID: swarm.nodeId("n1"), Availability: "active", Ready: {} };
+    const Turn = { NodeID: swarm.nodeId("n1"), Availability: "active", Ready: {} } as const;
     const facts = { holder: "", renewals: 1, progress: { Done: [], Commands: {}, Turn } };
     await swarm.api.store.update((tx) =>
       createRecord(tx, { kind: "reboot", key: REBOOT_KEY, facts }),
