@@ -42,6 +42,28 @@ test.each<[string, (count: number) => ProbeFailure | undefined, number]>([
   expect(reports).toBe(expected);
 });
 
+/** The seconds at which a starting task counts as overdue, if its check fails once a second for these reasons. */
+function overdueSeconds(reasons: readonly ProbeFailure["reason"][]): number[] {
+  const tracker = new ReadinessTracker(CHECK, { ...RUNNING, state: "starting" });
+  return reasons.flatMap((reason, second) => {
+    tracker.failed({ reason, detail: reason }, second * 1_000);
+    const { current } = tracker;
+    return typeof current !== "string" && current.notReady.isOverdue ? [second] : [];
+  });
+}
+
+test("a failure that alternates with others reaches its limit, and stays overdue for a while", () => {
+  const cycle = ["server-error", "no-answer", "not-listening"] as const;
+  const seconds = overdueSeconds(Array.from({ length: 32 }, () => cycle).flat());
+  expect(seconds.slice(0, 5)).toEqual([90, 91, 92, 93, 94]);
+});
+
+test("the time between two short failures of a slow start does not count", () => {
+  const setUp = Array<"other-address">(5).fill("other-address");
+  const pause = Array<"not-listening">(60).fill("not-listening");
+  expect(overdueSeconds([...setUp, ...pause, ...setUp])).toEqual([]);
+});
+
 /** The times of the first checks of a task that keeps failing in one way. */
 function timesOfChecks(failure: ProbeFailure, count: number): number[] {
   const tracker = new ReadinessTracker(CHECK, { ...RUNNING, state: "starting" });

@@ -34,7 +34,9 @@ export class ReadinessTracker {
   #isStarting: boolean;
   #failures = 0;
   #failingSinceMs = 0;
-  #reason: { readonly name: NotReady["reason"]; readonly sinceMs: number } | undefined;
+  #lastFailure: { readonly reason: NotReady["reason"]; readonly atMs: number } | undefined;
+  /** How long each reason has held since the last success. A broken program may alternate between them. */
+  readonly #heldMs = new Map<NotReady["reason"], number>();
   #reportedMs = -Infinity;
 
   /** The reported status stays valid after a restart of the agent, until checks say otherwise. */
@@ -48,7 +50,8 @@ export class ReadinessTracker {
   /** The time until the next check. */
   get delayMs(): number {
     if (!this.#isStarting || this.#failures >= FAST_CHECKS_MAX) return this.#check.intervalMs;
-    const backOff = this.#reason?.name === "not-listening" ? UNTIL_LISTENING : WHILE_STARTING;
+    const backOff =
+      this.#lastFailure?.reason === "not-listening" ? UNTIL_LISTENING : WHILE_STARTING;
     return backOffMs(backOff, this.#failures);
   }
 
@@ -56,19 +59,20 @@ export class ReadinessTracker {
     this.current = "ready";
     this.#isStarting = false;
     this.#failures = 0;
-    this.#reason = undefined;
+    this.#lastFailure = undefined;
+    this.#heldMs.clear();
   }
 
   failed({ detail, reason }: ProbeFailure, nowMs: number): void {
     if (this.#failures++ === 0) this.#failingSinceMs = nowMs;
-    if (this.#reason?.name !== reason) this.#reason = { name: reason, sinceMs: nowMs };
+    const heldMs = this.#recordReason(reason, nowMs);
     const { deadlineMs } = this.#check;
-    // The check's own deadline counts from the first failure, a default from the reason's start.
+    // The check's own deadline counts from the first failure, a default only while its reason holds.
     const defaultLimitMs = OVERDUE_AFTER_MS[reason] ?? Infinity;
     const limitMs = deadlineMs ?? defaultLimitMs;
-    const sinceMs = deadlineMs === undefined ? this.#reason.sinceMs : this.#failingSinceMs;
+    const failedMs = deadlineMs === undefined ? heldMs : nowMs - this.#failingSinceMs;
     const before = typeof this.current === "string" ? undefined : this.current.notReady;
-    const isOverdue = nowMs - sinceMs >= limitMs || (before?.reason === reason && before.isOverdue);
+    const isOverdue = failedMs >= limitMs || (before?.reason === reason && before.isOverdue);
     if (!this.#isDue({ reason, isOverdue }, nowMs)) return;
     const error = `not ready${isOverdue ? ` after ${limitMs / SECOND_MS}s` : ""}: ${detail}`;
     if (typeof this.current !== "string" && this.current.error === error) return;
@@ -76,11 +80,20 @@ export class ReadinessTracker {
     this.#reportedMs = nowMs;
   }
 
+  /** @returns how long the reason has held */
+  #recordReason(reason: NotReady["reason"], nowMs: number): number {
+    const last = this.#lastFailure;
+    if (last !== undefined)
+      this.#heldMs.set(last.reason, (this.#heldMs.get(last.reason) ?? 0) + nowMs - last.atMs);
+    this.#lastFailure = { reason, atMs: nowMs };
+    return this.#heldMs.get(reason) ?? 0;
+  }
+
   #isDue({ isOverdue, reason }: NotReady, nowMs: number): boolean {
     if (this.current === "ready") return this.#failures >= this.#check.retries;
     if (this.current === "unknown") return nowMs - this.#failingSinceMs >= QUIET_MS;
     const before = this.current.notReady;
     const waitMs = reason === before.reason ? NEW_DETAIL_AFTER_MS : NEW_REASON_AFTER_MS;
-    return isOverdue !== before.isOverdue || nowMs - this.#reportedMs >= waitMs;
+    return (isOverdue && !before.isOverdue) || nowMs - this.#reportedMs >= waitMs;
   }
 }
