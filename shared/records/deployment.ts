@@ -23,6 +23,8 @@ const DeploymentFailure = Type.Object({
   services: TextList,
   /** Why an undo would not help. It completes "Nothing was undone, because". */
   reasonToKeep: Type.Optional(Text),
+  /** The fault that is to blame instead of the release, such as a lost host. It completes "because". */
+  excuse: Type.Optional(Text),
 });
 export type DeploymentFailure = Static<typeof DeploymentFailure>;
 

@@ -1,9 +1,18 @@
 /** The records of a stack's deployments. */
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 
 import { Release } from "../docker-api/release.js";
 import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
 import { BaselineFacts } from "./watch.js";
+
+/** A problem names such a release while one of these services has its version. */
+const UnfinishedRelease = Type.Union([
+  /** The deployment ended while a service waited for this host. The changed services run, or will, without a watch. */
+  Type.Object({ host: Text, services: TextList }),
+  /** The deployment or the rollback has failed by a fault that the release has not caused. The text completes "because". */
+  Type.Object({ excuse: Text, services: TextList }),
+]);
+export type UnfinishedRelease = Static<typeof UnfinishedRelease>;
 
 export const RELEASE_KINDS = {
   /** The lease of the running deployment. Its key is the stack's name. `digest` identifies the stack's content before it. */
@@ -32,8 +41,7 @@ export const RELEASE_KINDS = {
     isAccepted: Type.Optional(Flag),
     /** The release is an undo, and a user has chosen a version since. */
     isAcknowledged: Type.Optional(Flag),
-    /** The deployment ended while a service waited for this host. The changed services run, or will, without a watch. */
-    unfinished: Type.Optional(Type.Object({ host: Text, services: TextList })),
+    unfinished: Type.Optional(UnfinishedRelease),
     /** These migrations of the release were removed or replaced before they had started. */
     cancelledMigrations: Type.Optional(TextList),
     /** Why a rollback from this release needs a number, and until when. */

@@ -199,3 +199,63 @@ describe("a new version that waits for the host of its data", () => {
     expect((await theProblem()).Kind).toBe("service.crashing");
   });
 });
+
+describe("a migration that fails because its database's host is lost", () => {
+  const file = (version: number, image = "once"): string => `services:
+  db: { image: db, volumes: ["/srv/db:/data"], deploy: { placement: { constraints: [node.hostname==n1] } } }
+  migrate:
+    image: ${image}
+    command: [v${version}]
+    restart: "no"
+    depends_on: [db]
+    deploy: { placement: { constraints: [node.hostname!=n1] } }
+  web:
+    image: app:${version}
+    depends_on: { migrate: { condition: service_completed_successfully } }
+`;
+
+  async function failMigration(): Promise<Problem> {
+    await project.deployed(file(1));
+    const loseHost = () => project.swarm.report("n1", {}, "down");
+    const { stderr } = await project.deployWhile(file(2, "crash"), "--timeout 20s", loseHost);
+    expect(stderr).toMatch(/Nothing was undone, because .*host n1 .* migrate may have run in part/);
+    await project.swarm.report("n1", {}, "ready");
+    return await theProblem(5 * MINUTE_MS);
+  }
+
+  test("is a problem of its release, which does not advise to run the job by itself", async () => {
+    const problem = await failMigration();
+    expect(problem).toMatchObject({
+      Kind: "release.unfinished",
+      Cause: expect.stringMatching(
+        /^Release 2 of myshop has not finished, .* may have run in part$/,
+      ),
+      Effects: [expect.stringContaining("Job myshop_migrate has not completed")],
+    });
+    await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
+    expect(await after(5 * MINUTE_MS)).toEqual([]);
+    expect((await project.history()).at(-1)).toContain("3 succeeded");
+  });
+
+  test("is no problem once the deployment has been repeated", async () => {
+    await failMigration();
+    await project.deployed(file(2));
+    expect([await project.image(), await after(5 * MINUTE_MS)]).toEqual(["app:2", []]);
+  });
+});
+
+test("a rollback that a lost host has failed is a problem until it is repeated", async () => {
+  const file = (version: number): string => web(`app:${version}`, 'volumes: ["/srv/app:/data"]');
+  for (const version of [1, 2]) await project.deployed(file(version));
+  const [task] = await project.swarm.tasks("myshop_web");
+  const host = project.state.node(task!.NodeID as NodeId)!.description!.Hostname!;
+  await project.swarm.report(host, {}, "down");
+  expect((await project.swarm.skep("rollback -p myshop --timeout 20s 1")).status).toBe(1);
+  await project.swarm.report(host, {}, "ready");
+
+  const problem = await theProblem(5 * MINUTE_MS);
+  expect(problem.Cause).toMatch(/^Release 3 of myshop has not finished, because web waits for /);
+  await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
+  expect(await after(MINUTE_MS)).toEqual([]);
+  expect((await project.history()).at(-1)).toContain("4 succeeded");
+});

@@ -1,25 +1,20 @@
 /** Ends the operation of a deployment, stores its release, and begins what follows: an undo or a watch. */
 import type { Operation } from "../../../../shared/docker-api/operation.js";
 import { newId } from "../../../../shared/model/ids.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
 import { goesBack } from "../../../../shared/model/release.js";
-import { serviceName } from "../../../../shared/model/service.js";
 import type { Random } from "../../../../shared/ports/random.js";
-import type { DeploymentState } from "../../../../shared/records/deployment.js";
+import type { DeploymentFailure, DeploymentState } from "../../../../shared/records/deployment.js";
 import { endOperation } from "../../../leader/operations/operation-records.js";
-import { servicesOf } from "../../../store/core/stack-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord, listRecords } from "../../../store/records/core/read-records.js";
 import { releaseRecords } from "../../../store/records/core/read-releases.js";
 import { updateRecord } from "../../../store/records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
-import { waitsToMigrate } from "../releases/core/migrations.js";
 import { endLease, historyOf } from "../releases/deployments.js";
-import { servicesToWatch } from "../releases/watch/core/watched-services.js";
 import { beginRetryWatch } from "../releases/watch/retry.js";
 import { beginWatch } from "../releases/watch/watch.js";
 import type { DeploymentEnding } from "./core/deployment-step.js";
-import { awaitedHost } from "./core/lost-hosts.js";
+import { unfinishedPart } from "./core/unfinished-part.js";
 import { undoRelease } from "./undo-release.js";
 
 export function endDeploymentOperation(
@@ -76,9 +71,9 @@ export function endDeploymentOperation(
       message: [message, ...lastLines, ...notes].join("\n"),
       nextId: undoId,
     });
-    if (undoId === undefined) noteAwaitedHost(tx, operation);
+    if (undoId === undefined) noteUnfinished(tx, operation, state.failure);
   } else {
-    noteAwaitedHost(tx, operation);
+    noteUnfinished(tx, operation);
     endOperation(tx, id, {
       state: operation.IsCancelled === true ? "cancelled" : "failed",
       message,
@@ -86,22 +81,16 @@ export function endDeploymentOperation(
   }
 }
 
-/** New versions start when their host returns, and no deployment judges them then. So a problem names them. */
-function noteAwaitedHost(tx: Transaction, { ID: id, Subject: stack }: Operation): void {
-  const { atMs, view } = tx;
-  const record = releaseRecords(view, stack).find(({ facts }) => facts.id === id);
-  if (record === undefined || goesBack(record.facts.release)) return;
-  const host = servicesOf(view, stack)
-    .map((service) => awaitedHost(view, service))
-    .find((node) => node !== undefined);
-  const { release } = record.facts;
-  const migrations = servicesOf(view, stack)
-    .filter((service) => waitsToMigrate(view, service, Date.parse(release.StartedAt)))
-    .map(({ frame }) => serviceName(frame));
-  const watched = servicesToWatch(view, release, undefined, atMs).map(({ name }) => name);
-  const services = [...migrations, ...watched];
-  if (host !== undefined && services.length > 0)
-    updateRecord<"release">(tx, record, { unfinished: { host: nodeHostname(host), services } });
+/** Only a user can finish a release that a fault has cut short, so a problem names it. */
+function noteUnfinished(
+  tx: Transaction,
+  { ID: id, Subject: stack }: Operation,
+  failure?: DeploymentFailure,
+): void {
+  const record = releaseRecords(tx.view, stack).find(({ facts }) => facts.id === id);
+  const unfinished = record && unfinishedPart(tx.view, record.facts.release, failure, tx.atMs);
+  if (record !== undefined && unfinished !== undefined)
+    updateRecord<"release">(tx, record, { unfinished });
 }
 
 /** Finds the watch of the stack's newest release. A deployment that has changed nothing reports the verdict of that watch. */

@@ -92,11 +92,11 @@ export function keyOf({ kind, subject }: Pick<Finding, "kind" | "subject">): str
 
 /**
  * The key of a finding that may explain another one.
- * @param kind a kind of the core, or one of the two kinds of features that may explain why a service fails
+ * @param kind a kind of the core, or one of the kinds of features that may explain why a service fails
  * @param name the name of the subject: a node's hostname, a service's name
  */
 export function findingKey(
-  kind: CoreKind | "release.undone" | "volume.copies",
+  kind: CoreKind | "release.undone" | "release.unfinished" | "volume.copies",
   name: string,
 ): string {
   return `${kind}/${name}`;

@@ -252,6 +252,7 @@ function failAndAdvise(
 ): DeploymentStep {
   return failWith({
     ...failure,
+    excuse: reason,
     reasonToKeep: `${reason}. To finish the release, deploy again once ${remedy}`,
   });
 }

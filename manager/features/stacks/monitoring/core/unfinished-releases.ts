@@ -1,6 +1,7 @@
-/** Finds the stacks whose deployment has ended while a host was missing, so that no watch judges their new versions. */
+/** Finds the stacks whose deployment or rollback a fault has cut short, such as a missing host. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import { isMigration } from "../../../../../shared/model/migration.js";
+import { goesBack } from "../../../../../shared/model/release.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { shortName } from "../../../../../shared/model/stack.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
@@ -10,6 +11,8 @@ import { hasVersionOf, releaseRecords } from "../../../../store/records/core/rea
 import { awaitedHost } from "../../deployments/core/lost-hosts.js";
 import { undoTarget } from "../../releases/core/history.js";
 import { waitsToMigrate } from "../../releases/core/migrations.js";
+
+type Texts = Pick<Finding, "cause" | "remedy">;
 
 export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.unfinished">[] {
   const findings: Finding<"release.unfinished">[] = [];
@@ -25,24 +28,53 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.un
       .filter((service) => service !== undefined)
       .filter((service) => hasVersionOf(release, service));
     if (history.at(-1)?.release.Number !== number || unjudged.length === 0) continue;
-    const servers = unjudged.filter((service) => !isMigration(service));
-    const consequences = [
-      ...unjudged.filter(isMigration).map((service) => describeMigration(view, stack, service)),
-      ...(servers.length > 0 ? [`its changes to ${namesOf(stack, servers)} are not watched`] : []),
-    ];
-    const waiting = servers.filter((service) => awaitedHost(view, service) !== undefined);
+    const former = undoTarget(history);
     findings.push({
       kind: "release.unfinished",
       subject: { Type: "stack", Name: stack },
       stacks: [stack],
       severity: "warning",
-      cause: `Release ${number} of ${stack} ended while it waited for host ${unfinished.host}, so ${consequences.join(", and ")}`,
-      remedy: remedyOf(unfinished.host, undoTarget(history), waiting),
+      ...("host" in unfinished
+        ? describeWait(view, release, unfinished.host, unjudged, former)
+        : describeExcused(release, unfinished.excuse, former)),
       opensAfterMs: 0,
       closesAfterMs: 0,
     });
   }
   return findings;
+}
+
+function describeExcused(release: Release, excuse: string, former: Release | undefined): Texts {
+  const { Number: number, RollbackOf: target = 0, Stack: stack } = release;
+  return {
+    cause: `Release ${number} of ${stack} has not finished, because ${excuse}`,
+    remedy: goesBack(release)
+      ? `Once that fault has ended, repeat the rollback: \`skep rollback -p ${stack} ${target}\`.`
+      : adviseFinishOrUndo("that fault has ended", former),
+  };
+}
+
+function describeWait(
+  view: StoreView,
+  { Number: number, Stack: stack }: Release,
+  host: string,
+  unjudged: readonly Service[],
+  former: Release | undefined,
+): Texts {
+  const servers = unjudged.filter((service) => !isMigration(service));
+  const consequences = [
+    ...unjudged.filter(isMigration).map((service) => describeMigration(view, stack, service)),
+    ...(servers.length > 0 ? [`its changes to ${namesOf(stack, servers)} are not watched`] : []),
+  ];
+  const waiting = servers.filter((service) => awaitedHost(view, service) !== undefined);
+  const advice = adviseFinishOrUndo(`${host} is back`, former);
+  return {
+    cause: `Release ${number} of ${stack} ended while it waited for host ${host}, so ${consequences.join(", and ")}`,
+    remedy:
+      former === undefined || waiting.length === 0
+        ? advice
+        : `${advice} The rollback restores ${namesOf(stack, waiting)} at once, but then waits for ${host}, and fails if that stays down.`,
+  };
 }
 
 function describeMigration(view: StoreView, stack: string, service: Service): string {
@@ -56,11 +88,9 @@ function namesOf(stack: string, services: readonly Service[]): string {
   return services.map(({ frame }) => shortName(stack, serviceName(frame))).join(", ");
 }
 
-/** @param waiting the changed services that cannot run without the host */
-function remedyOf(host: string, former: Release | undefined, waiting: readonly Service[]): string {
-  const finish = `Once ${host} is back, repeat the deployment, which finishes the release and watches it.`;
+/** @param condition completes "Once" */
+function adviseFinishOrUndo(condition: string, former: Release | undefined): string {
+  const finish = `Once ${condition}, repeat the deployment, which finishes the release and watches it.`;
   if (former === undefined) return finish;
-  const undo = `${finish} If the former images can read the present data, you can undo it instead: \`skep rollback -p ${former.Stack} ${former.Number}\`.`;
-  if (waiting.length === 0) return undo;
-  return `${undo} The rollback restores ${namesOf(former.Stack, waiting)} at once, but then waits for ${host}, and fails if that stays down.`;
+  return `${finish} If the former images can read the present data, you can undo it instead: \`skep rollback -p ${former.Stack} ${former.Number}\`.`;
 }

@@ -157,5 +157,6 @@ function failingJob(
 
 function releaseCauses({ frame }: Service): string[] {
   const stack = frame.Labels?.[STACK_LABEL];
-  return stack === undefined ? [] : [findingKey("release.undone", stack)];
+  if (stack === undefined) return [];
+  return [findingKey("release.undone", stack), findingKey("release.unfinished", stack)];
 }
