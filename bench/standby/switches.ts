@@ -4,9 +4,6 @@
  * `switch_s` lasts from the start of the command until it has returned and each application has
  * taken an order. That includes the start of the applications, and the removal of the former
  * copies.
- *
- * By timestamps added for one run, the engine's stop and the applications' start take about four
- * tenths of the time.
  */
 import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
