@@ -97,7 +97,7 @@ export const Release = reply(
     Migrations: TextList,
     /** Whether this rollback has restored the snapshot before a release, or why it has not. */
     Data: Text,
-    /** This undo has left the data as it is, and a rollback with `RestoreData` can restore the snapshot. */
+    /** This rollback has not restored the snapshot, which another with `RestoreData` may still do. */
     OffersSnapshot: Flag,
     /** Why its watch has ended without a verdict, although it was still the newest release. */
     NoVerdict: Text,

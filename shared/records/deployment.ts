@@ -17,14 +17,23 @@ const DeployedService = Type.Object({
   ),
 });
 
+/** A fault that is to blame for a failure instead of the release, such as a lost host or a full disk. */
+export const OutsideCause = Type.Object({
+  /** It completes "because". */
+  reason: Text,
+  /** It completes "deploy again once". */
+  remedy: Text,
+});
+export type OutsideCause = Static<typeof OutsideCause>;
+
 const DeploymentFailure = Type.Object({
   message: Text,
   /** The names of the services that have failed. It is empty if something else has, such as a route. */
   services: TextList,
   /** Why an undo would not help. It completes "Nothing was undone, because". */
   reasonToKeep: Type.Optional(Text),
-  /** The fault that is to blame instead of the release, such as a lost host. It completes "because". */
-  excuse: Type.Optional(Text),
+  /** A failure with such a cause is not undone either. */
+  outsideCause: Type.Optional(OutsideCause),
 });
 export type DeploymentFailure = Static<typeof DeploymentFailure>;
 

@@ -3,14 +3,15 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { Release } from "../docker-api/release.js";
 import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
+import { OutsideCause } from "./deployment.js";
 import { BaselineFacts } from "./watch.js";
 
 /** A problem names such a release while one of these services has its version. */
 const UnfinishedRelease = Type.Union([
   /** The deployment ended while a service waited for this host. The changed services run, or will, without a watch. */
   Type.Object({ host: Text, services: TextList }),
-  /** The deployment or the rollback has failed by a fault that the release has not caused. The text completes "because". */
-  Type.Object({ excuse: Text, services: TextList }),
+  /** The deployment or the rollback has failed, but the release is not to blame. */
+  Type.Object({ cause: OutsideCause, services: TextList }),
 ]);
 export type UnfinishedRelease = Static<typeof UnfinishedRelease>;
 

@@ -1,4 +1,4 @@
-/** Releases that end while they wait for a host, with the real orchestrator and simulated hosts. */
+/** Releases that a lost host has cut short, with the real orchestrator and simulated hosts. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { openProblems } from "../../manager/monitoring/problems/core/read-problems.js";
@@ -230,11 +230,27 @@ describe("a migration that fails because its database's host is lost", () => {
       Cause: expect.stringMatching(
         /^Release 2 of myshop has not finished, .* may have run in part$/,
       ),
+      Remedy: expect.stringMatching(
+        /^Check what migrate has changed in the data\. Once the host is back, repeat the deployment/,
+      ),
       Effects: [expect.stringContaining("Job myshop_migrate has not completed")],
     });
     await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
     expect(await after(5 * MINUTE_MS)).toEqual([]);
     expect((await project.history()).at(-1)).toContain("3 succeeded");
+  });
+
+  test("does not explain the failure of another job", async () => {
+    await failMigration();
+    const labels = "--label com.docker.stack.namespace=myshop";
+    await project.output(
+      `service create -d --name myshop_report ${labels} --mode replicated-job --restart-condition none crash`,
+    );
+    const open = await after(5 * MINUTE_MS);
+    expect(open.map(({ Kind, Subject }) => `${Kind} ${Subject.Name}`).sort()).toEqual([
+      "job.failing myshop_report",
+      "release.unfinished myshop",
+    ]);
   });
 
   test("is no problem once the deployment has been repeated", async () => {

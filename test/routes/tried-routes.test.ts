@@ -5,7 +5,10 @@ import { type AddressInfo, connect } from "node:net";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { openProblems } from "../../manager/monitoring/problems/core/read-problems.js";
+import { MINUTE_MS } from "../../shared/core/time.js";
 import type { RouteProbe } from "../../shared/docker-api/routes.js";
+import { runAdvice } from "../setup/advice.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 import { routeHistory } from "./route-history.js";
 
@@ -104,4 +107,33 @@ test("a rollback tries the route of an unchanged service that lacks only one of 
   const { status, stderr } = await shop.swarm.skep("rollback -p myshop");
   expect([status, stderr]).toEqual([1, expect.stringContaining(FAILURE)]);
   expect(stderr).toContain("myshop_web needs host n2");
+});
+
+test("a rollback whose route fails for lack of its database's host is a problem until it is repeated", async () => {
+  const probes = [OK];
+  const shop = await start(probes);
+  const { swarm } = shop;
+  const on = (host: string) => `deploy: { placement: { constraints: [node.hostname==${host}] } }`;
+  const problems = async () => {
+    await swarm.clock.advance(5 * MINUTE_MS);
+    return openProblems(shop.state, swarm.clock.wallMs()).filter(
+      ({ Kind }) => Kind === "release.unfinished",
+    );
+  };
+  await shop.output("node update --availability active n2");
+  for (const version of [1, 2])
+    await shop.deployed(
+      `${web(`web:${version}`, `${ROUTE}, depends_on: [db], ${on("n1")}`)}  db: { image: db, volumes: ["/srv/db:/data"], ${on("n2")} }`,
+    );
+  probes[0] = FAILED;
+  await swarm.report("n2", {}, "down");
+  expect((await swarm.skep("rollback -p myshop --timeout 20s 1")).stderr).toContain(FAILURE);
+  probes[0] = OK;
+  await swarm.report("n2", {}, "ready");
+
+  swarm.keepProblems();
+  const [problem] = await problems();
+  expect(problem?.Cause).toMatch(/^Release 3 of myshop has not finished, because host n2 /);
+  await runAdvice(problem!.Remedy, "rollback", (line) => swarm.skep(line));
+  expect(await problems()).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
 import { runningWatch } from "../../manager/leader/operations/core/read-watches.js";
 import { releasesOf } from "../../manager/store/records/core/read-releases.js";
+import { MINUTE_MS } from "../../shared/core/time.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
 let shop: ReleasedProject;
@@ -97,6 +98,11 @@ describe("a full disk", () => {
       const { status, stderr } = await shop.deploy(web("web:2", keys), "--timeout 1m");
       expect(stderr).toMatch(/Nothing was undone, because the disk of host \w+ is too full/);
       expect([status, await shop.image()]).toEqual([1, "web:2"]);
+      shop.swarm.keepProblems();
+      await shop.swarm.clock.advance(MINUTE_MS);
+      expect((await shop.swarm.skep("status")).stdout).toMatch(
+        /Release 2 of myshop has not finished[^]*Once the disk has room, repeat/,
+      );
     },
   );
 });

@@ -156,13 +156,23 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
   const operation = await followOperation(context, lease.id, report.progress);
   if (operation.State !== "succeeded") {
     if (!operation.Message) context.interrupted.throwIfAborted();
-    throw new PartialFailureError(await describeFailedRollback(context, operation, to, rollback));
+    const restoresData = rollback.restoresData && !(await hasRestoredData(lease));
+    throw new PartialFailureError(
+      await describeFailedRollback(context, operation, to, { ...rollback, restoresData }),
+    );
   }
   const services = await context.client.request("GET /services", ofStack(stack));
   const result = await lease.end();
   await report.deployed({ stack, specs: services.map(({ Spec }) => Spec), result });
   if (result.IsStored && result.Release?.Data !== undefined)
     printLine(context.stdout, result.Release.Data);
+}
+
+/** A restore uses its snapshot up, so a second try with `--restore-data` would be refused. */
+async function hasRestoredData(lease: Lease): Promise<boolean> {
+  const result = await unless("failed", lease.end());
+  const release = result?.IsStored === true ? result.Release : undefined;
+  return release?.Data !== undefined && release.OffersSnapshot !== true;
 }
 
 /** @returns the cause, and how to go on */

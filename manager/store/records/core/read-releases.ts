@@ -42,3 +42,14 @@ export function isTakenBack(view: StoreView, service: Service): boolean {
     hasVersionOf(newest, service)
   );
 }
+
+/** Whether the service is one of those that a fault has kept its stack's newest release from finishing. */
+export function isUnfinished(view: StoreView, service: Service): boolean {
+  const newest = releaseRecords(view, stackOf(service)).findLast(
+    ({ facts }) => facts.release.Outcome !== "found",
+  )?.facts;
+  return (
+    newest?.unfinished?.services.includes(serviceName(service.frame)) === true &&
+    hasVersionOf(newest.release, service)
+  );
+}

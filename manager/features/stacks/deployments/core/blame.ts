@@ -250,11 +250,7 @@ function failAndAdvise(
   reason: string,
   remedy = "the host is back",
 ): DeploymentStep {
-  return failWith({
-    ...failure,
-    excuse: reason,
-    reasonToKeep: `${reason}. To finish the release, deploy again once ${remedy}`,
-  });
+  return failWith({ ...failure, outsideCause: { reason, remedy } });
 }
 
 function failWith(failure: DeploymentFailure): DeploymentStep {

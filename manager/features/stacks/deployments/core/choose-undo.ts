@@ -97,9 +97,11 @@ function reasonToKeep(failure: DeploymentFailure, input: UndoInput): string | un
   const pausing = Source?.Services.find(
     ({ Name, Pauses }) => Pauses === true && suspects.includes(Name),
   );
-  return pausing
-    ? `${shortName(stack, pausing.Name)} has \`failure_action: pause\``
-    : failure.reasonToKeep;
+  if (pausing !== undefined)
+    return `${shortName(stack, pausing.Name)} has \`failure_action: pause\``;
+  const { outsideCause: cause } = failure;
+  if (cause === undefined) return failure.reasonToKeep;
+  return `${cause.reason}. To finish the release, deploy again once ${cause.remedy}`;
 }
 
 function changedServices({ release, target }: UndoInput): string[] {

@@ -2,6 +2,7 @@
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { goesBack } from "../../../../../shared/model/release.js";
+import { isRouted } from "../../../../../shared/model/route.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import type { DeploymentFailure } from "../../../../../shared/records/deployment.js";
 import type { UnfinishedRelease } from "../../../../../shared/records/releases.js";
@@ -25,8 +26,16 @@ export function unfinishedPart(
     .find((node) => node !== undefined);
   if (host !== undefined && unjudged.length > 0)
     return { host: nodeHostname(host), services: unjudged };
-  if (failure?.excuse === undefined) return undefined;
-  return { excuse: failure.excuse, services: [...new Set([...failure.services, ...unjudged])] };
+  if (failure?.outsideCause === undefined) return undefined;
+  const failed = failure.services.length > 0 ? failure.services : routedServices(view, release);
+  return { cause: failure.outsideCause, services: [...new Set([...failed, ...unjudged])] };
+}
+
+/** The failure of a route names no service. */
+function routedServices(view: StoreView, { Stack }: Release): string[] {
+  return servicesOf(view, Stack)
+    .filter(({ frame }) => isRouted(frame))
+    .map(({ frame }) => serviceName(frame));
 }
 
 /** New versions start when their host returns, and no deployment judges them then. */

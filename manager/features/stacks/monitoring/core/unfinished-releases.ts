@@ -4,6 +4,7 @@ import { isMigration } from "../../../../../shared/model/migration.js";
 import { goesBack } from "../../../../../shared/model/release.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { shortName } from "../../../../../shared/model/stack.js";
+import type { OutsideCause } from "../../../../../shared/records/deployment.js";
 import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { listRecords } from "../../../../store/records/core/read-records.js";
@@ -36,7 +37,7 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.un
       severity: "warning",
       ...("host" in unfinished
         ? describeWait(view, release, unfinished.host, unjudged, former)
-        : describeExcused(release, unfinished.excuse, former)),
+        : describeFailure(view, release, unfinished.cause, unjudged, former)),
       opensAfterMs: 0,
       closesAfterMs: 0,
     });
@@ -44,13 +45,28 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.un
   return findings;
 }
 
-function describeExcused(release: Release, excuse: string, former: Release | undefined): Texts {
+function describeFailure(
+  view: StoreView,
+  release: Release,
+  { reason, remedy: condition }: OutsideCause,
+  unjudged: readonly Service[],
+  former: Release | undefined,
+): Texts {
   const { Number: number, RollbackOf: target = 0, Stack: stack } = release;
+  const cause = `Release ${number} of ${stack} has not finished, because ${reason}`;
+  if (goesBack(release)) {
+    const flag = release.OffersSnapshot === true ? " --restore-data" : "";
+    const command = `skep rollback${flag} -p ${stack} ${target}`;
+    return { cause, remedy: `Once ${condition}, repeat the rollback: \`${command}\`.` };
+  }
+  const advice = adviseFinishOrUndo(condition, former);
+  const started = unjudged.filter(
+    (service) => isMigration(service) && !waitsToMigrate(view, service, 0),
+  );
+  if (started.length === 0) return { cause, remedy: advice };
   return {
-    cause: `Release ${number} of ${stack} has not finished, because ${excuse}`,
-    remedy: goesBack(release)
-      ? `Once that fault has ended, repeat the rollback: \`skep rollback -p ${stack} ${target}\`.`
-      : adviseFinishOrUndo("that fault has ended", former),
+    cause,
+    remedy: `Check what ${namesOf(stack, started)} has changed in the data. ${advice}`,
   };
 }
 

@@ -15,7 +15,7 @@ import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { describePrimary } from "../../../../orchestration/explain/core/describe-primary.js";
 import { hasFailed } from "../../../../orchestration/explain/core/last-failure.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { isTakenBack } from "../../../../store/records/core/read-releases.js";
+import { isTakenBack, isUnfinished } from "../../../../store/records/core/read-releases.js";
 import { DAMPING_MS } from "../damping.js";
 import { type CoreFinding, findingKey, type RuleInput } from "../finding.js";
 import {
@@ -111,7 +111,7 @@ function pausedUpdate(view: StoreView, service: Service): CoreFinding | undefine
     severity: "warning",
     cause: `Service ${name} waits for a decision: ${update.message}`,
     remedy: `\`skep service explain ${name}\` shows the failure. ${next}${resumption}`,
-    causedBy: [...taskCauses(name), ...releaseCauses(service)],
+    causedBy: [...taskCauses(name), ...releaseCauses(view, service)],
   };
 }
 
@@ -151,12 +151,14 @@ function failingJob(
     kind: "job.failing",
     severity: "warning",
     cause: `Job ${serviceName(service.frame)} has not completed: ${describeFault(input.view, fault)}`,
-    causedBy: [...(tasks.causedBy ?? []), ...releaseCauses(service)],
+    causedBy: [...(tasks.causedBy ?? []), ...releaseCauses(input.view, service)],
   };
 }
 
-function releaseCauses({ frame }: Service): string[] {
-  const stack = frame.Labels?.[STACK_LABEL];
+function releaseCauses(view: StoreView, service: Service): string[] {
+  const stack = service.frame.Labels?.[STACK_LABEL];
   if (stack === undefined) return [];
-  return [findingKey("release.undone", stack), findingKey("release.unfinished", stack)];
+  const causes = [findingKey("release.undone", stack)];
+  if (isUnfinished(view, service)) causes.push(findingKey("release.unfinished", stack));
+  return causes;
 }

@@ -239,7 +239,7 @@ function giveUp(
   const problem = `the snapshot before release ${release} could not be restored: ${cause}`;
   const Data = `The snapshot before release ${release} could not be restored: ${cause}. ${result}.`;
   return nextStage(input, {
-    data: { release: { Data } },
+    data: { release: { Data, ...(!isUndo && { OffersSnapshot: true }) } },
     state: isUndo && restored.length === 0 ? {} : { lateFailure: Data },
     log: [warning(problem)],
   });
