@@ -1,6 +1,11 @@
 import { expect, test } from "vitest";
 
-import { describePath, findTarget, type TracedNetwork } from "./trace-path.js";
+import {
+  describeMissingTarget,
+  describePath,
+  findTarget,
+  type TracedNetwork,
+} from "./trace-path.js";
 
 function task(name: string, address: string, Host: string): object {
   return {
@@ -79,5 +84,15 @@ test("the path: over the bridge, and over the VXLAN device to other hosts", () =
   );
   expect(describePath(unreachable!, "host1", FRONT)).toBe(
     "host3 is not a peer of this network: unreachable",
+  );
+});
+
+test.each([
+  ["example.com", "the resolvers of n1 answer the query"],
+  ["192.0.2.7", "this command traces only addresses of services and tasks"],
+  ["2001:db8::7", "this command traces only addresses of services and tasks"],
+])("the unknown target %s is explained as a name or as an address", (host, explanation) => {
+  expect(describeMissingTarget(host, "n1", "front")).toBe(
+    `${host} is not on any network of the task (front): ${explanation}`,
   );
 });

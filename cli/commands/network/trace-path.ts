@@ -2,6 +2,8 @@
  * The path of packets from one task to another according to the cluster state: the resolved name,
  * and the hosts and devices in between.
  */
+import { isIP } from "node:net";
+
 import type { NetworkServiceInfo, PeerInfo } from "../../../shared/docker-api/network.js";
 
 /** An endpoint of a task on a network. */
@@ -52,6 +54,14 @@ export function findTarget(
     }
   }
   return undefined;
+}
+
+export function describeMissingTarget(host: string, fromHost: string, networks: string): string {
+  const explanation =
+    isIP(host) === 0
+      ? `the resolvers of ${fromHost} answer the query`
+      : "this command traces only addresses of services and tasks";
+  return `${host} is not on any network of the task (${networks}): ${explanation}`;
 }
 
 function targetInService(

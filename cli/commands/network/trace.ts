@@ -15,7 +15,13 @@ import { BadValueError, PartialFailureError } from "../../errors.js";
 import { SERVICE_OR_TASK } from "../../flags/completion-sources.js";
 import { unless } from "../../optional-answer.js";
 import { runningTasks } from "../task-reference.js";
-import { describePath, findTarget, type TracedNetwork, type TraceTarget } from "./trace-path.js";
+import {
+  describeMissingTarget,
+  describePath,
+  findTarget,
+  type TracedNetwork,
+  type TraceTarget,
+} from "./trace-path.js";
 
 const PORT_MAX = 65_535;
 const VXLANS_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
@@ -42,10 +48,7 @@ export const traceCommand = defineCommand({
     const names = networks.map(({ name }) => name).join(", ");
     printLine(stdout, `from     ${task.Name ?? task.ID} on ${fromHost}, on ${names}`);
     const target = findTarget(host, networks);
-    if (target === undefined)
-      throw new BadValueError(
-        `${host} is not on any network of the task (${names}): the resolvers of ${fromHost} answer the query`,
-      );
+    if (target === undefined) throw new BadValueError(describeMissingTarget(host, fromHost, names));
     printLine(stdout, `name     ${target.description}`);
     for (const endpoint of target.endpoints)
       printLine(
