@@ -57,6 +57,20 @@ test("a rollback names the snapshot on the former host, and its advice restores 
   );
 });
 
+test("a second restore of a snapshot says that the data has already returned", async () => {
+  const { shop } = await DataProject.start();
+  await shop.output("node update --availability pause manager1");
+  for (const image of ["db:1", "db:2"]) {
+    await shop.deployed(file(image));
+    await shop.swarm.clock.advance(10 * MINUTE_MS);
+  }
+  const rollback = "rollback -p myshop --restore-data 1";
+  await shop.output(rollback);
+  const { status, stderr } = await shop.swarm.skep(rollback);
+  expect(stderr).toMatch(/Release 3 says: The data of myshop_data, myshop_logs has returned to /);
+  expect(status).toBe(1);
+});
+
 test.each([
   ["has restored the data", undefined, "rollback -p myshop 1"],
   ["could not restore the data", "hold", "rollback --restore-data -p myshop 1"],

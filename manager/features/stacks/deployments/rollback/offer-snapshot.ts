@@ -5,6 +5,7 @@ import { type ApiClient, requireRole } from "../../../../api/access/core/api-cli
 import { moveCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import { currentCopy } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { liveNodeOf } from "../../../volumes/operations/core/copies.js";
 import { groupOf } from "../../../volumes/records/core/volume-group.js";
 import { snapshotFor, snapshotOnAnyNode } from "../plan/core/snapshots.js";
@@ -44,7 +45,7 @@ function adviseWithoutSnapshot(view: StoreView, target: Release): string {
     ({ copy, volume }) => copy.nodeId !== currentCopy(volume)?.nodeId,
   );
   if (snapshot === undefined || left.length === 0)
-    return ": see `skep volume ls`, or restore a backup";
+    return `: see \`skep volume ls\`, or restore a backup${lastDataReport(view, target)}`;
   const places = left.map(({ copy }) => `${copy.name} on ${copy.hostname}`);
   const absent = left.find(({ copy }) => liveNodeOf(view, copy) === undefined);
   const wait = absent === undefined ? "" : `wait until ${absent.copy.hostname} is back, `;
@@ -56,4 +57,12 @@ function adviseWithoutSnapshot(view: StoreView, target: Release): string {
     .filter(({ volume }) => firstMovedWith(volume.key) === volume.key)
     .map(({ copy, volume }) => moveCommand(view, volume, copy.hostname));
   return `. The snapshot before release ${snapshot.release} is in ${places.join(", ")}. To restore it, ${wait}move the volumes back with ${moves.join(" and ")}, and repeat the rollback`;
+}
+
+/** A restore uses its snapshot up. So the last rollback may have done what the user asks for. */
+function lastDataReport(view: StoreView, target: Release): string {
+  const newest = releasesOf(view, target.Stack).at(-1);
+  if (newest?.Data === undefined || ![newest.Number, newest.RollbackOf].includes(target.Number))
+    return "";
+  return `. Release ${newest.Number} says: ${newest.Data}`;
 }
