@@ -97,7 +97,9 @@ export const Release = reply(
     Migrations: TextList,
     /** Whether this rollback has restored the snapshot before a release, or why it has not. */
     Data: Text,
-    /** This rollback has not restored the snapshot, which another with `RestoreData` may still do. */
+    /** This rollback has restored the whole snapshot, which is then used up. */
+    HasRestoredData: Flag,
+    /** This rollback has left the data as it is, and offers the snapshot to a rollback with `RestoreData`. */
     OffersSnapshot: Flag,
     /** Why its watch has ended without a verdict, although it was still the newest release. */
     NoVerdict: Text,

@@ -214,10 +214,12 @@ describe("a migration that fails because its database's host is lost", () => {
     depends_on: { migrate: { condition: service_completed_successfully } }
 `;
 
-  async function failMigration(): Promise<Problem> {
+  /** @param added further services of the second release */
+  async function failMigration(added = ""): Promise<Problem> {
     await project.deployed(file(1));
     const loseHost = () => project.swarm.report("n1", {}, "down");
-    const { stderr } = await project.deployWhile(file(2, "crash"), "--timeout 20s", loseHost);
+    const compose = file(2, "crash") + added;
+    const { stderr } = await project.deployWhile(compose, "--timeout 20s", loseHost);
     expect(stderr).toMatch(/Nothing was undone, because .*host n1 .* migrate may have run in part/);
     await project.swarm.report("n1", {}, "ready");
     return await theProblem(5 * MINUTE_MS);
@@ -231,13 +233,19 @@ describe("a migration that fails because its database's host is lost", () => {
         /^Release 2 of myshop has not finished, .* may have run in part$/,
       ),
       Remedy: expect.stringMatching(
-        /^Check what migrate has changed in the data\. Once the host is back, repeat the deployment/,
+        /^Check whether migrate has changed the data\. Once the host is back, repeat the deployment/,
       ),
       Effects: [expect.stringContaining("Job myshop_migrate has not completed")],
     });
     await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
     expect(await after(5 * MINUTE_MS)).toEqual([]);
     expect((await project.history()).at(-1)).toContain("3 succeeded");
+  });
+
+  test("is that problem also if the release has changed another service", async () => {
+    const worker =
+      "  worker: { image: app:2, deploy: { placement: { constraints: [node.hostname!=n1] } } }";
+    expect((await failMigration(worker)).Cause).toMatch(/migrate may have run in part$/);
   });
 
   test("does not explain the failure of another job", async () => {

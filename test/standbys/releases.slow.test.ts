@@ -1,7 +1,6 @@
 // What deployments and rollbacks say about conversions, and about snapshots that the volumes have left behind.
 import { expect, test } from "vitest";
 
-import { openProblems } from "../../manager/monitoring/problems/core/read-problems.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { DataProject } from "../backups/data-project.js";
 import { runAdvice } from "../setup/advice.js";
@@ -56,57 +55,6 @@ test("a rollback names the snapshot on the former host, and its advice restores 
     /^myshop_data .* current +restored from the snapshot before release 2, taken /m,
   );
 });
-
-test("a second restore of a snapshot says that the data has already returned", async () => {
-  const { shop } = await DataProject.start();
-  await shop.output("node update --availability pause manager1");
-  for (const image of ["db:1", "db:2"]) {
-    await shop.deployed(file(image));
-    await shop.swarm.clock.advance(10 * MINUTE_MS);
-  }
-  const rollback = "rollback -p myshop --restore-data 1";
-  await shop.output(rollback);
-  const { status, stderr } = await shop.swarm.skep(rollback);
-  expect(stderr).toMatch(/Release 3 says: The data of myshop_data, myshop_logs has returned to /);
-  expect(status).toBe(1);
-});
-
-test.each([
-  ["has restored the data", undefined, "rollback -p myshop 1"],
-  ["could not restore the data", "hold", "rollback --restore-data -p myshop 1"],
-] as const)(
-  "a rollback that %s and then loses a host is finished by its advice",
-  async (_, refusedOrder, command) => {
-    const project = await DataProject.start();
-    const { ports, shop } = project;
-    const { swarm } = shop;
-    const on = (host: string) => `deploy: { placement: { constraints: [node.hostname==${host}] } }`;
-    for (const version of [1, 2]) {
-      await shop.deployed(`x-standby: true
-services:
-  db: { image: "db:${version}", volumes: [data:/data], ${on("n1")} }
-  web: { image: "web:${version}", volumes: ["/srv/web:/data"], depends_on: [db], ${on("n2")} }
-volumes: { data: {} }`);
-      await swarm.clock.advance(10 * MINUTE_MS);
-      project.write(`rows of ${version}`);
-    }
-    if (refusedOrder !== undefined) ports.refuse(refusedOrder, "the node refuses");
-    project.onStart.set("db:1", () => queueMicrotask(() => void swarm.report("n2", {}, "down")));
-    const { stderr } = await swarm.skep("rollback -p myshop --restore-data --timeout 20s");
-    expect(stderr).toContain(`To try it again, run: skep ${command}`);
-
-    project.onStart.clear();
-    await swarm.report("n2", {}, "ready");
-    swarm.keepProblems();
-    await swarm.clock.advance(MINUTE_MS);
-    const problem = openProblems(shop.state, swarm.clock.wallMs()).find(
-      ({ Kind }) => Kind === "release.unfinished",
-    );
-    expect(problem?.Remedy).toContain(`skep ${command}`);
-    await shop.output(command);
-    expect(project.disks).toContain("n1 data=rows of 1");
-  },
-);
 
 test("a task on a lost host does not delay a later release", async () => {
   const project = await DataProject.start();

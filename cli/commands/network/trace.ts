@@ -70,7 +70,8 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
   const port = Number(text.slice(at + 1));
   if (at < 1 || !Number.isInteger(port) || port < 1 || port > PORT_MAX)
     throw new BadValueError(`invalid target ${text}: expected NAME:PORT or ADDRESS:PORT`);
-  return { host: text.slice(0, at), port };
+  // An IPv6 address may stand in brackets before its port.
+  return { host: text.slice(0, at).replace(/^\[(.*)\]$/, "$1"), port };
 }
 
 /** A service stands for its running task on the daemon's own host, or else for its first task. */

@@ -156,9 +156,12 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
   const operation = await followOperation(context, lease.id, report.progress);
   if (operation.State !== "succeeded") {
     if (!operation.Message) context.interrupted.throwIfAborted();
-    const restoresData = rollback.restoresData && !(await hasRestoredData(lease));
+    const result = rollback.restoresData ? await unless("failed", lease.end()) : undefined;
+    const release = result?.IsStored === true ? result.Release : undefined;
     throw new PartialFailureError(
-      await describeFailedRollback(context, operation, to, { ...rollback, restoresData }),
+      release?.Data === undefined
+        ? await describeFailedRollback(context, operation, to, rollback)
+        : describeFailedRestore(context, operation, release, rollback),
     );
   }
   const services = await context.client.request("GET /services", ofStack(stack));
@@ -168,11 +171,20 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
     printLine(context.stdout, result.Release.Data);
 }
 
-/** A restore uses its snapshot up, so a second try with `--restore-data` would be refused. */
-async function hasRestoredData(lease: Lease): Promise<boolean> {
-  const result = await unless("failed", lease.end());
-  const release = result?.IsStored === true ? result.Release : undefined;
-  return release?.Data !== undefined && release.OffersSnapshot !== true;
+/**
+ * A restore uses its snapshot up, so a second try asks for it only while it is offered.
+ * No later release is advised, because the data may lack its migrations now.
+ */
+function describeFailedRestore(
+  context: CommandContext,
+  operation: Operation,
+  { Data = "", OffersSnapshot = false, RollbackOf: to = 0 }: Release,
+  rollback: Rollback,
+): string[] {
+  const cause = resultOf(operation);
+  const consents = { ...rollback, restoresData: OffersSnapshot };
+  const command = rollbackCommandLine(context, rollback.stack, to, consents);
+  return [cause, ...(cause.includes(Data) ? [] : [Data]), `To try it again, run: ${command}`];
 }
 
 /** @returns the cause, and how to go on */

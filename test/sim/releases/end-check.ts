@@ -29,8 +29,8 @@ export function findEndViolation(
   if (cancelledAt === history.length - 1 && findOperation(view, id)?.operation.IsCancelled === true)
     return undefined;
   // A deployment that a host has kept from finishing says so, and leaves the rest to the next one.
-  const { outsideCause } = findOperation(view, id)?.deployment?.failure ?? {};
-  if (/\bhost\b/.test(outsideCause?.reason ?? "")) return undefined;
+  const { outsideCause, reasonToKeep = "" } = findOperation(view, id)?.deployment?.failure ?? {};
+  if (outsideCause !== undefined || /\bhost\b/.test(reasonToKeep)) return undefined;
 
   const version = [...versions.values()].find((candidate) =>
     isDeepStrictEqual(

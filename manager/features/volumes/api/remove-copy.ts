@@ -47,7 +47,7 @@ export async function removeCopy(
   }
   const copy = await readCommitted(context, (view) => copyToRemove(view, choice));
   // Once the current copy is gone, its name would mean another copy to a leader.
-  // A leader of release 0.5.0 knows this route too, unlike the one that gives up the snapshots.
+  // A leader of release 0.5.0 has this route too, but it lacks `/snapshots`.
   if (copy.Role === "current" && copy.CopyID !== undefined)
     continueAt(request, context, { url: `${pathOf(copy)}?node=${copy.NodeID}&ifPresent=1` });
   if (isOnNoNode(copy)) {

@@ -43,7 +43,7 @@ export function isTakenBack(view: StoreView, service: Service): boolean {
   );
 }
 
-/** Whether the service is one of those that a fault has kept its stack's newest release from finishing. */
+/** Whether the newest release of the service's stack lists the service as unfinished. */
 export function isUnfinished(view: StoreView, service: Service): boolean {
   const newest = releaseRecords(view, stackOf(service)).findLast(
     ({ facts }) => facts.release.Outcome !== "found",

@@ -190,6 +190,7 @@ function lostDependency(
       return {
         reason: `${name} was stopped for an operation on its volumes`,
         awaits: [dependency],
+        remedy: "that operation has ended",
       };
   }
   return undefined;

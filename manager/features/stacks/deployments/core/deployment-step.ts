@@ -59,7 +59,7 @@ export interface DataWrites {
   readonly begun?: VolumeOperation;
   readonly volumes?: readonly Volume[];
   /** What the running rollback has done with the data. */
-  readonly release?: Pick<Release, "Data" | "Migrations" | "OffersSnapshot">;
+  readonly release?: Pick<Release, "Data" | "HasRestoredData" | "Migrations" | "OffersSnapshot">;
 }
 
 export interface DeploymentEnding {

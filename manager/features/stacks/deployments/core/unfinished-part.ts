@@ -2,13 +2,12 @@
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { goesBack } from "../../../../../shared/model/release.js";
-import { isRouted } from "../../../../../shared/model/route.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import type { DeploymentFailure } from "../../../../../shared/records/deployment.js";
 import type { UnfinishedRelease } from "../../../../../shared/records/releases.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { waitsToMigrate } from "../../releases/core/migrations.js";
+import { mayHaveMigrated, waitsToMigrate } from "../../releases/core/migrations.js";
 import { servicesToWatch } from "../../releases/watch/core/watched-services.js";
 import { awaitedHost } from "./lost-hosts.js";
 
@@ -21,21 +20,27 @@ export function unfinishedPart(
   // An undo has a problem of its own.
   if (release.UndoOf !== undefined) return undefined;
   const unjudged = goesBack(release) ? [] : unjudgedServices(view, release, atMs);
+  const byCause = failure && failedPart(release, failure, unjudged);
+  // A migration that may have changed the data matters more than a missing watch.
+  if (byCause?.services.some((name) => mayHaveMigrated(view, name)) === true) return byCause;
   const host = servicesOf(view, release.Stack)
     .map((service) => awaitedHost(view, service))
     .find((node) => node !== undefined);
   if (host !== undefined && unjudged.length > 0)
     return { host: nodeHostname(host), services: unjudged };
-  if (failure?.outsideCause === undefined) return undefined;
-  const failed = failure.services.length > 0 ? failure.services : routedServices(view, release);
-  return { cause: failure.outsideCause, services: [...new Set([...failed, ...unjudged])] };
+  return byCause;
 }
 
-/** The failure of a route names no service. */
-function routedServices(view: StoreView, { Stack }: Release): string[] {
-  return servicesOf(view, Stack)
-    .filter(({ frame }) => isRouted(frame))
-    .map(({ frame }) => serviceName(frame));
+/** The failure of a route or of a restore names no service, so all servers of the release count. */
+function failedPart(
+  release: Release,
+  { outsideCause: cause, services }: DeploymentFailure,
+  unjudged: readonly string[],
+): UnfinishedRelease | undefined {
+  if (cause === undefined) return undefined;
+  const servers = release.Services.filter(({ RunsOnce }) => RunsOnce !== true);
+  const failed = services.length > 0 ? services : servers.map(({ Name }) => Name);
+  return { cause, services: [...new Set([...failed, ...unjudged])] };
 }
 
 /** New versions start when their host returns, and no deployment judges them then. */

@@ -44,8 +44,7 @@ function adviseWithoutSnapshot(view: StoreView, target: Release): string {
   const left = (snapshot?.copies ?? []).filter(
     ({ copy, volume }) => copy.nodeId !== currentCopy(volume)?.nodeId,
   );
-  if (snapshot === undefined || left.length === 0)
-    return `: see \`skep volume ls\`, or restore a backup${lastDataReport(view, target)}`;
+  if (snapshot === undefined || left.length === 0) return describeMissingSnapshot(view, target);
   const places = left.map(({ copy }) => `${copy.name} on ${copy.hostname}`);
   const absent = left.find(({ copy }) => liveNodeOf(view, copy) === undefined);
   const wait = absent === undefined ? "" : `wait until ${absent.copy.hostname} is back, `;
@@ -59,10 +58,13 @@ function adviseWithoutSnapshot(view: StoreView, target: Release): string {
   return `. The snapshot before release ${snapshot.release} is in ${places.join(", ")}. To restore it, ${wait}move the volumes back with ${moves.join(" and ")}, and repeat the rollback`;
 }
 
-/** A restore uses its snapshot up. So the last rollback may have done what the user asks for. */
-function lastDataReport(view: StoreView, target: Release): string {
-  const newest = releasesOf(view, target.Stack).at(-1);
-  if (newest?.Data === undefined || ![newest.Number, newest.RollbackOf].includes(target.Number))
-    return "";
-  return `. Release ${newest.Number} says: ${newest.Data}`;
+/** A restore uses its snapshot up. So a rollback at the end of the history may have done what the user asks for. */
+function describeMissingSnapshot(view: StoreView, target: Release): string {
+  const wanted = target.RollbackOf ?? target.Number;
+  for (const release of releasesOf(view, target.Stack).toReversed()) {
+    if (release.RollbackOf !== wanted) break;
+    if (release.HasRestoredData === true)
+      return `: release ${release.Number} has already restored that snapshot`;
+  }
+  return ": see `skep volume ls`, or restore a backup";
 }

@@ -11,7 +11,7 @@ import { listRecords } from "../../../../store/records/core/read-records.js";
 import { hasVersionOf, releaseRecords } from "../../../../store/records/core/read-releases.js";
 import { awaitedHost } from "../../deployments/core/lost-hosts.js";
 import { undoTarget } from "../../releases/core/history.js";
-import { waitsToMigrate } from "../../releases/core/migrations.js";
+import { mayHaveMigrated, waitsToMigrate } from "../../releases/core/migrations.js";
 
 type Texts = Pick<Finding, "cause" | "remedy">;
 
@@ -56,17 +56,15 @@ function describeFailure(
   const cause = `Release ${number} of ${stack} has not finished, because ${reason}`;
   if (goesBack(release)) {
     const flag = release.OffersSnapshot === true ? " --restore-data" : "";
-    const command = `skep rollback${flag} -p ${stack} ${target}`;
-    return { cause, remedy: `Once ${condition}, repeat the rollback: \`${command}\`.` };
+    const repeat = `Once ${condition}, repeat the rollback: \`skep rollback${flag} -p ${stack} ${target}\`.`;
+    return { cause, remedy: release.Data === undefined ? repeat : `${release.Data} ${repeat}` };
   }
   const advice = adviseFinishOrUndo(condition, former);
-  const started = unjudged.filter(
-    (service) => isMigration(service) && !waitsToMigrate(view, service, 0),
-  );
-  if (started.length === 0) return { cause, remedy: advice };
+  const migrations = unjudged.filter(({ frame }) => mayHaveMigrated(view, serviceName(frame)));
+  if (migrations.length === 0) return { cause, remedy: advice };
   return {
     cause,
-    remedy: `Check what ${namesOf(stack, started)} has changed in the data. ${advice}`,
+    remedy: `Check whether ${namesOf(stack, migrations)} has changed the data. ${advice}`,
   };
 }
 

@@ -58,6 +58,12 @@ export function waitsToMigrate(view: StoreView, service: Service, sinceMs: numbe
   return tasks.length > 0 && tasks.every(isWaiting);
 }
 
+/** Whether the service is a migration whose present run has been given to a host. */
+export function mayHaveMigrated(view: StoreView, name: string): boolean {
+  const service = view.serviceByName(name);
+  return service !== undefined && isMigration(service) && !waitsToMigrate(view, service, 0);
+}
+
 /** A rollback to the release removes such a job. Otherwise it would migrate the data under the former version. */
 export function isUnstartedMigration(view: StoreView, service: Service, target: Release): boolean {
   return waitsToMigrate(view, service, Date.parse(target.EndedAt ?? target.StartedAt));
@@ -65,7 +71,7 @@ export function isUnstartedMigration(view: StoreView, service: Service, target: 
 
 /**
  * Names the migrations that were deployed after a release, also those that have failed or were removed since.
- * It leaves out a run that has not started, or was cancelled before.
+ * It leaves out a run that has not started, that was cancelled before, or whose changes a restore has taken back.
  * @param present the services that the stack has now
  */
 export function migrationsSince(
@@ -87,9 +93,14 @@ export function migrationsSince(
     const service = view.serviceByName(Name);
     return service?.revision === Revision && isUnstartedMigration(view, service, target);
   };
-  const released = later.flatMap(({ cancelledMigrations = [], release }) =>
-    release.Services.filter(({ Name }) => !cancelledMigrations.includes(Name)),
+  const restoredAt = later.findLastIndex(
+    ({ release }) => release.HasRestoredData === true && release.RollbackOf === target.Number,
   );
+  const released = later
+    .slice(Math.max(0, restoredAt))
+    .flatMap(({ cancelledMigrations = [], release }) =>
+      release.Services.filter(({ Name }) => !cancelledMigrations.includes(Name)),
+    );
   const names = [...released, ...present]
     .filter(({ Name, RunsOnce }) => RunsOnce === true || awaited.includes(Name))
     .filter((service) => !isInTarget(service) && !isUnstarted(service))

@@ -9,6 +9,7 @@ import { serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { LocalRevert } from "../../../../../../shared/records/volume-operation.js";
 import { fail, firstStep } from "../../../../../leader/operations/core/step.js";
+import { revertCommand } from "../../../../../scheduling/volumes/core/lookup/advice.js";
 import { isCommitted } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
@@ -31,6 +32,8 @@ import { liveTasksOf, untilMigrated, untilStopped } from "../live-tasks.js";
 import { type RestoreStage, type Stage, stagedServices } from "../stage.js";
 import { frontServices, reasonToKeepData, sourcesBeside } from "./may-have-served.js";
 import { untilFree } from "./move-volumes.js";
+
+type SnapshotCopies = RestoreStage["copies"];
 
 /** The stopped services wait this long for the others, such as their database, to start on the restored data. */
 const RESTART_MS = MINUTE_MS;
@@ -172,7 +175,7 @@ function planReverts(input: StageInput, stage: RestoreStage): DeploymentStep {
   const running = findRecord(view, "volume-operation", reverts.at(-1)?.id ?? "")?.facts;
   if (running !== undefined && !isCommitted(running))
     return waitForOperation(input, "restoring the snapshot", running);
-  const pending = stage.copies.filter(({ id, key }) => currentCopy(volumeOf(view, key))?.id !== id);
+  const pending = pendingCopies(view, stage.copies);
   const [first] = pending;
   if (first === undefined) {
     const waiting =
@@ -220,7 +223,7 @@ function finish(input: StageInput, { copies, isUndo, release }: RestoreStage): D
   const limit = lacking === "" ? "" : ` It lacks ${lacking}, where nothing was taken back.`;
   const cause = isUndo ? ", because nothing has served since" : "";
   const Data = `The data of ${keys.join(", ")} has returned to the snapshot before release ${release}${cause}.${limit} The newer data is kept: see \`skep volume ls\`.`;
-  return nextStage(input, { data: { release: { Data, Migrations: [] } } });
+  return nextStage(input, { data: { release: { Data, HasRestoredData: true, Migrations: [] } } });
 }
 
 /** The rollback goes on. It fails in the end if a user has asked for the data, or if only a part of it has returned. */
@@ -229,20 +232,39 @@ function giveUp(
   { copies, isUndo, release }: RestoreStage,
   cause: string,
 ): DeploymentStep {
-  const restored = copies
-    .filter(({ id, key }) => currentCopy(volumeOf(input.view, key))?.id === id)
-    .map(({ key }) => key);
+  const pending = pendingCopies(input.view, copies);
+  const restored = copies.filter((copy) => !pending.includes(copy)).map(({ key }) => key);
   const result =
     restored.length === 0
-      ? "The data stays as it is"
-      : `Only ${restored.join(", ")} has returned to it`;
+      ? "The data stays as it is."
+      : `Only ${restored.join(", ")} has returned to it. ${adviseRest(input.view, pending)}`;
   const problem = `the snapshot before release ${release} could not be restored: ${cause}`;
-  const Data = `The snapshot before release ${release} could not be restored: ${cause}. ${result}.`;
+  const Data = `The snapshot before release ${release} could not be restored: ${cause}. ${result}`;
+  const offersSnapshot = !isUndo && restored.length === 0;
   return nextStage(input, {
-    data: { release: { Data, ...(!isUndo && { OffersSnapshot: true }) } },
+    data: { release: { Data, ...(offersSnapshot && { OffersSnapshot: true }) } },
     state: isUndo && restored.length === 0 ? {} : { lateFailure: Data },
     log: [warning(problem)],
   });
+}
+
+function pendingCopies(view: StoreView, copies: SnapshotCopies): SnapshotCopies {
+  return copies.filter(({ id, key }) => currentCopy(volumeOf(view, key))?.id !== id);
+}
+
+/** A rollback restores only a whole snapshot. A revert takes the rest of the volume's group along. */
+function adviseRest(view: StoreView, pending: SnapshotCopies): string {
+  const commands: string[] = [];
+  const covered = new Set<string>();
+  for (const { id, key } of pending) {
+    const copy = findCopy(view, key, id);
+    if (copy === undefined) return `The snapshot of ${key} was removed, so restore a backup.`;
+    if (covered.has(key)) continue;
+    commands.push(revertCommand(view, volumeOf(view, key), copy));
+    for (const member of membersOf(view, { operation: "revert", volumes: [key] }))
+      covered.add(member);
+  }
+  return `To restore the rest, run ${commands.join(" and ")}.`;
 }
 
 function note(input: StageInput, Data: string): DeploymentStep {
