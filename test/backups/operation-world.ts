@@ -66,6 +66,8 @@ export class OperationWorld {
   survivor: string | undefined;
   /** Tasks on this node neither run nor fail yet. */
   startsSlowlyOn: NodeId | undefined;
+  /** The tasks of this service do not end. */
+  stopsSlowly: string | undefined;
   readonly #random = seededRandom("operations");
   #term = new AbortController();
 
@@ -309,6 +311,7 @@ export class OperationWorld {
           tx.apply({ kind: "observe-task", taskId, status: { ...status, state: "ready" } });
         if (desired === "ready" || desired === status.state) continue;
         if (desired === "running" && this.startsSlowlyOn === node.id) continue;
+        if (desired !== "running" && this.stopsSlowly === serviceId) continue;
         if (desired === "running" && this.api) this.#createVolumes(tx, node, task);
         const started =
           this.crashesOn === node.id && serviceId !== this.survivor ? "failed" : "running";

@@ -147,6 +147,36 @@ describe("a drain", () => {
     expect(world.running).toEqual(ON_N2);
   });
 
+  describe("of a node with another task", () => {
+    async function drain(flags = ""): Promise<OperationWorld> {
+      const { world } = await StandbyWorld.start({ hasApi: true });
+      await world.addService("plain", {});
+      world.stopsSlowly = "plain";
+      await world.skep(`node drain${flags} n1`);
+      await world.pass(10);
+      return world;
+    }
+
+    test("stops the set's tasks only after that task has ended", async () => {
+      const world = await drain();
+      expect(world.running).toEqual(expect.arrayContaining(ON_N1));
+      world.stopsSlowly = undefined;
+      await world.pass(5);
+      expect(world.running).toEqual(expect.arrayContaining(ON_N2));
+    });
+
+    test("waits at most 30 s for it", async () => {
+      const world = await drain();
+      await world.pass(23);
+      expect(world.running).toEqual(expect.arrayContaining(ON_N2));
+    });
+
+    test("does not wait for it under a deadline", async () => {
+      const world = await drain(" --deadline 2m");
+      expect(world.running).toEqual(expect.arrayContaining(ON_N2));
+    });
+  });
+
   test("of the standby stops nothing", async () => {
     const { world } = await StandbyWorld.start({ hasApi: true });
     expect(await world.skep("node drain --wait n2")).toMatchObject({ status: 0 });

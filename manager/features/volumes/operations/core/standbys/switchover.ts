@@ -4,16 +4,27 @@
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { ClusterError } from "../../../../../../shared/errors/cluster-error.js";
-import { type Node, nodeAvailability } from "../../../../../../shared/model/node.js";
+import { outlastsDrain } from "../../../../../../shared/model/backup.js";
+import {
+  drainDeadlineMs,
+  type Node,
+  nodeAvailability,
+} from "../../../../../../shared/model/node.js";
+import { holdsResources } from "../../../../../../shared/model/resources.js";
+import { isRouter } from "../../../../../../shared/model/router.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { Move } from "../../../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
+import { type WaitStep, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import {
   findVolume,
   operationOf,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isCommitted } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
-import { switchTargets } from "../../../../../scheduling/volumes/core/volume-switches.js";
+import {
+  awaitsSwitch,
+  switchTargets,
+} from "../../../../../scheduling/volumes/core/volume-switches.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { homeOf } from "../copies.js";
 import { makeWay, obstacleOf } from "../due-backups/make-way.js";
@@ -24,9 +35,11 @@ import { withRestOfGroup } from "../steps/sources.js";
 import { groupsOfSet } from "../steps/standby-moment.js";
 
 /** The end of any task can make room, but the search for a node is too costly to repeat after each. */
-const LATER: Step = { kind: "wait", name: "switchover", wakeInMs: 2 * SECOND_MS };
+const LATER: WaitStep = { kind: "wait", name: "switchover", wakeInMs: 2 * SECOND_MS };
 /** A first failure is often that of a target which was drained too. Each further try may stop the services. */
 const PAUSES_MS = { first: 2 * SECOND_MS, further: MINUTE_MS };
+/** A long grace period or a minimum can keep another task on the node for much longer. */
+const OTHER_TASKS_LIMIT_MS = 30 * SECOND_MS;
 
 export type Switchover =
   | { readonly volumes: string[]; readonly target: Node }
@@ -48,6 +61,7 @@ export function planSwitchover(input: VolumePlanningInput, key: string): Step | 
   const { target, volumes } = switchover;
   if (target === undefined || isPaused(volume, atMs)) return LATER;
   if (obstacleOf(view, volumes) !== undefined) return LATER;
+  if (awaitsOtherTasks(input, home)) return LATER;
   const operation = { ...switchoverMove(input, volumes, target), ...override };
   return change({ ...makeWay(view, volumes), operation });
 }
@@ -97,6 +111,21 @@ export function switchoverMove(
 ): Move {
   const request = { volumes, named: volumes, nodeId: target.id, mayStop: true };
   return { ...request, operation: "move", by: "user", ...initialFields(input) };
+}
+
+/**
+ * The services are down while they switch, and the moves of other tasks would slow that down: they use the same engines and
+ * processors. So the switchover comes last, unless the node has a deadline. A router only waits for its visitors to leave.
+ */
+function awaitsOtherTasks(input: VolumePlanningInput, home: Node): boolean {
+  const { atMs, view } = input;
+  if (drainDeadlineMs(home) !== undefined) return false;
+  if (waitUpTo(input, LATER.name, OTHER_TASKS_LIMIT_MS) === undefined) return false;
+  return view.tasksOfNode(home.id).some((task) => {
+    const frame = view.service(task.serviceId)?.frame ?? {};
+    const isLeaving = holdsResources(task) && !awaitsSwitch(view, task, atMs);
+    return isLeaving && !isRouter(frame) && !outlastsDrain(frame);
+  });
 }
 
 function isPaused({ backups }: Volume, atMs: number): boolean {
