@@ -64,6 +64,30 @@ test("once the data has returned, only the rest of the rollback is advised", asy
   expect(project.disks).toContain("n1 data=rows of 1");
 });
 
+test("a further failure does not advise the release whose migration was taken back", async () => {
+  await deployTwoVersions();
+  await restoreAndLoseHost();
+  const { swarm } = project.shop;
+  await project.shop.output("service update -d --image web:3 myshop_web");
+  await swarm.report("n2", {}, "down");
+  const { stderr } = await swarm.skep(`${ROLLBACK} --timeout 20s`);
+  expect(stderr).toMatch(new RegExp(`To try it again, run: skep ${ROLLBACK}\n$`));
+});
+
+test("a former version that crashes on the newer data gets the advice to restore it", async () => {
+  await deployTwoVersions();
+  const { ports, shop } = project;
+  ports.refuse("hold", "the node refuses");
+  project.onStart.set("db:1", () => {
+    const { id } = shop.state.serviceByName("myshop_db")!;
+    for (const task of shop.state.tasksOfService(id))
+      if (task.status.state === "running")
+        queueMicrotask(() => void shop.swarm.hosts.end(task.id, 1));
+  });
+  expect((await shop.swarm.skep(RESTORE)).stderr).toContain("exit code 1");
+  expect(await remedy()).toContain(`skep ${RESTORE}`);
+});
+
 test("until the data has returned, a problem advises the restore", async () => {
   await deployTwoVersions();
   project.ports.refuse("hold", "the node refuses");
@@ -85,7 +109,7 @@ test("if a part of the data has returned, the advice restores the rest", async (
   ports.refuse("hold myshop_uploads", "the node refuses");
   const { stderr } = await shop.swarm.skep(RESTORE);
   expect(stderr).toContain("Only myshop_data has returned to it");
-  expect(stderr).toContain(`To try it again, run: skep ${ROLLBACK}`);
+  expect(stderr).toContain(`After that, finish the rollback with: skep ${ROLLBACK}`);
 
   const advice = (await remedy()) ?? "";
   for (const command of ["volume revert", "rollback"])

@@ -173,18 +173,23 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
 
 /**
  * A restore uses its snapshot up, so a second try asks for it only while it is offered.
- * No later release is advised, because the data may lack its migrations now.
+ * No later release is advised, because the data may lack the migrations of that release now.
  */
 function describeFailedRestore(
   context: CommandContext,
   operation: Operation,
-  { Data = "", OffersSnapshot = false, RollbackOf: to = 0 }: Release,
+  { Data = "", HasRestoredData = false, OffersSnapshot = false, RollbackOf: to = 0 }: Release,
   rollback: Rollback,
 ): string[] {
   const cause = resultOf(operation);
   const consents = { ...rollback, restoresData: OffersSnapshot };
   const command = rollbackCommandLine(context, rollback.stack, to, consents);
-  return [cause, ...(cause.includes(Data) ? [] : [Data]), `To try it again, run: ${command}`];
+  // After a partial restore, `Data` ends with the commands that restore the rest.
+  const next =
+    HasRestoredData || OffersSnapshot
+      ? "To try it again, run"
+      : "After that, finish the rollback with";
+  return [cause, ...(cause.includes(Data) ? [] : [Data]), `${next}: ${command}`];
 }
 
 /** @returns the cause, and how to go on */
@@ -215,6 +220,9 @@ async function otherChoice(
   );
   const last = releases?.findLast(({ Outcome }) => Outcome === "succeeded");
   if (last === undefined || [last.Number, last.RollbackOf].includes(tried)) return [];
+  // After a restore, the data may lack the migrations of that release.
+  if (releases?.some((later) => later.Number > last.Number && later.Data !== undefined) === true)
+    return [];
   return [
     `To return to the last release that succeeded, run: ${rollbackCommandLine(context, stack, last.Number)}`,
   ];

@@ -83,7 +83,7 @@ function advance(input: StageInput): DeploymentStep {
     if (error?.isRefusal === true && !name.startsWith(CLEAN_UP)) fail(error.message);
   const stage = plan.stages[state.stage];
   checkMoves(input);
-  if (stage === undefined && state.lateFailure !== undefined) return failForData(state.lateFailure);
+  if (stage === undefined && state.lateFailure !== undefined) fail(state.lateFailure);
   if (stage === undefined) return end({ outcome: plan.isDetached ? "detached" : "succeeded" });
   // A service that was removed to be replaced is created again even after a cancellation, so that it does not stay deleted.
   const removed = halfReplacedService(input, stage);
@@ -124,12 +124,6 @@ function advance(input: StageInput): DeploymentStep {
     default:
       return planRouteStage(input, stage);
   }
-}
-
-/** The former version runs on the newer data, and only a user can change that. */
-function failForData(message: string): DeploymentStep {
-  const outsideCause = { reason: "its data was not restored", remedy: "that cause is removed" };
-  return { kind: "change", state: { failure: { message, services: [], outsideCause } } };
 }
 
 function removeUnusedFiles(input: StageInput): DeploymentStep {
