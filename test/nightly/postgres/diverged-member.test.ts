@@ -57,7 +57,8 @@ describeWithEngine("a former primary that was stopped during its crash recovery"
     await engine.output(["kill", "db-1"]);
     let address = "";
     await eventuallyPasses(async () => {
-      const ownAddress = "psql -Atc 'select pg_is_in_recovery()' | grep -q t || hostname -i";
+      const ownAddress =
+        "if psql -Atc 'select pg_is_in_recovery()' | grep -q f; then hostname -i; fi";
       address = (await members.exec("db-2", ownAddress)) + (await members.exec("db-3", ownAddress));
       expect(address).not.toBe("");
     }, patienceMs(60_000));
