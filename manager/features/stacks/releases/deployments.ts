@@ -22,6 +22,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { LeaseLostError } from "../../../store/records/core/deployment-lease.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import {
+  lastDeployedRecord,
   releaseKey,
   releaseRecords,
   releasesOf,
@@ -249,9 +250,7 @@ export function endLease(
 
 /** The user has chosen a version after an undo. That closes the undo's problem, even if nothing changes. */
 function acknowledgeUndo(tx: Transaction, stack: string): void {
-  const latest = releaseRecords(tx.view, stack).findLast(
-    ({ facts }) => facts.release.Outcome !== "found",
-  );
+  const latest = lastDeployedRecord(tx.view, stack);
   if (latest?.facts.release.UndoOf !== undefined)
     updateRecord<"release">(tx, latest, { isAcknowledged: true });
 }

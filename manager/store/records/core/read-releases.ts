@@ -22,6 +22,14 @@ export function releasesOf(view: StoreView, stack: string): Release[] {
   return releaseRecords(view, stack).map(({ facts }) => facts.release);
 }
 
+/** Finds the newest release that a deployment or a rollback has made. A release with the outcome `found` does not count. */
+export function lastDeployedRecord(
+  view: StoreView,
+  stack: string,
+): StoredRecord<"release"> | undefined {
+  return releaseRecords(view, stack).findLast(({ facts }) => facts.release.Outcome !== "found");
+}
+
 export function allReleases(view: StoreView): Release[] {
   return listRecords(view, "release").map(({ facts }) => facts.release);
 }
@@ -35,8 +43,7 @@ export function hasVersionOf({ Services }: Release, { frame, revision }: Service
 
 /** Whether the job's last run belongs to a release from which its stack has been rolled back. */
 export function isTakenBack(view: StoreView, service: Service): boolean {
-  const releases = releasesOf(view, stackOf(service));
-  const newest = releases.findLast(({ Outcome }) => Outcome !== "found");
+  const newest = lastDeployedRecord(view, stackOf(service))?.facts.release;
   return (
     newest?.Migrations?.includes(serviceName(service.frame)) === true &&
     hasVersionOf(newest, service)
@@ -45,9 +52,7 @@ export function isTakenBack(view: StoreView, service: Service): boolean {
 
 /** Whether the newest release of the service's stack lists the service as unfinished. */
 export function isUnfinished(view: StoreView, service: Service): boolean {
-  const newest = releaseRecords(view, stackOf(service)).findLast(
-    ({ facts }) => facts.release.Outcome !== "found",
-  )?.facts;
+  const newest = lastDeployedRecord(view, stackOf(service))?.facts;
   return (
     newest?.unfinished?.services.includes(serviceName(service.frame)) === true &&
     hasVersionOf(newest.release, service)
