@@ -32,7 +32,7 @@ const DeploymentFailure = Type.Object({
   services: TextList,
   /** Why an undo would not help. It completes "Nothing was undone, because". */
   reasonToKeep: Type.Optional(Text),
-  /** A failure with such a cause is not undone either. */
+  /** A deployment that has failed by an outside cause is not undone. */
   outsideCause: Type.Optional(OutsideCause),
 });
 export type DeploymentFailure = Static<typeof DeploymentFailure>;

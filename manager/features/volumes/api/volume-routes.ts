@@ -75,7 +75,7 @@ export const volumeRoutes: readonly Route[] = [
 
   // A manager of an earlier release would ignore `?copy`, and remove the current copy.
   route("DELETE /skep/v1/volumes/:id/copies/:copy", {
-    summary: "Remove this copy; with `?ifPresent=1` it may be gone already",
+    summary: "Remove this copy; with `?ifPresent=1`, a missing copy is no error",
     role: "admin",
     audit: "request",
     handle: async (request, context, reply) => {

@@ -1,4 +1,4 @@
-/** Finds what a fault has left undone of a deployment or a rollback that has ended, and is not undone. */
+/** Finds the services that a deployment or a rollback has left unfinished because of a fault, and names that fault. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { goesBack } from "../../../../../shared/model/release.js";
