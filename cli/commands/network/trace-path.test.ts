@@ -4,6 +4,7 @@ import {
   describeMissingTarget,
   describePath,
   findTarget,
+  parseTarget,
   type TracedNetwork,
 } from "./trace-path.js";
 
@@ -95,4 +96,16 @@ test.each([
   expect(describeMissingTarget(host, "n1", "front")).toBe(
     `${host} is not on any network of the task (front): ${explanation}`,
   );
+});
+
+test.each([
+  ["db:5432", "db"],
+  ["[2001:db8::7]:5432", "2001:db8::7"],
+  ["2001:db8::7:5432", "2001:db8::7"],
+])("the target %s has the host %s", (text, host) => {
+  expect(parseTarget(text)).toEqual({ host, port: 5432 });
+});
+
+test.each(["db", ":80", "db:0", "db:65536", "[2001:db8::7]"])("%s is no target", (text) => {
+  expect(() => parseTarget(text)).toThrow("expected NAME:PORT or ADDRESS:PORT");
 });

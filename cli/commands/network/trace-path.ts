@@ -5,6 +5,9 @@
 import { isIP } from "node:net";
 
 import type { NetworkServiceInfo, PeerInfo } from "../../../shared/docker-api/network.js";
+import { BadValueError } from "../../errors.js";
+
+const PORT_MAX = 65_535;
 
 /** An endpoint of a task on a network. */
 export interface TaskEndpoint {
@@ -31,6 +34,16 @@ export interface TraceTarget {
   /** Present if the name resolves to a virtual address. */
   readonly vip?: string;
   readonly endpoints: readonly TaskEndpoint[];
+}
+
+/** @throws BadValueError */
+export function parseTarget(text: string): { readonly host: string; readonly port: number } {
+  const at = text.lastIndexOf(":");
+  const port = Number(text.slice(at + 1));
+  if (at < 1 || !Number.isInteger(port) || port < 1 || port > PORT_MAX)
+    throw new BadValueError(`invalid target ${text}: expected NAME:PORT or ADDRESS:PORT`);
+  // An IPv6 address may stand in brackets before its port.
+  return { host: text.slice(0, at).replace(/^\[(.*)\]$/, "$1"), port };
 }
 
 /**

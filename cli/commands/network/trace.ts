@@ -19,11 +19,11 @@ import {
   describeMissingTarget,
   describePath,
   findTarget,
+  parseTarget,
   type TracedNetwork,
   type TraceTarget,
 } from "./trace-path.js";
 
-const PORT_MAX = 65_535;
 const VXLANS_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
 /** Outcomes that prove a reply from the destination. */
 const REPLIES: ReadonlyMap<string, string> = new Map([
@@ -40,7 +40,7 @@ export const traceCommand = defineCommand({
   completion: { kind: "positions", sources: [SERVICE_OR_TASK] },
   flags: {},
   async run({ client, stdout }, { args: [reference = "", to = ""] }) {
-    const { host, port } = targetOf(to);
+    const { host, port } = parseTarget(to);
     const task = await taskOf(client, reference);
     const { Description } = await client.request("GET /nodes/:id", { id: task.NodeID ?? "" });
     const fromHost = Description.Hostname ?? "";
@@ -64,15 +64,6 @@ export const traceCommand = defineCommand({
       ]);
   },
 });
-
-function targetOf(text: string): { readonly host: string; readonly port: number } {
-  const at = text.lastIndexOf(":");
-  const port = Number(text.slice(at + 1));
-  if (at < 1 || !Number.isInteger(port) || port < 1 || port > PORT_MAX)
-    throw new BadValueError(`invalid target ${text}: expected NAME:PORT or ADDRESS:PORT`);
-  // An IPv6 address may stand in brackets before its port.
-  return { host: text.slice(0, at).replace(/^\[(.*)\]$/, "$1"), port };
-}
 
 /** A service stands for its running task on the daemon's own host, or else for its first task. */
 async function taskOf(client: Client, reference: string): Promise<Task> {
