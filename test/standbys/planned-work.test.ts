@@ -4,7 +4,9 @@ import { describe, expect, test } from "vitest";
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { ROUTER_MARK, ROUTER_SERVICE } from "../../shared/model/router.js";
 import { N1, N2, type OperationWorld } from "../backups/operation-world.js";
+import { sampleService, sampleTask } from "../samples/objects.js";
 import { StandbyWorld } from "./standby-world.js";
 
 const N3 = "n3" as NodeId;
@@ -148,10 +150,15 @@ describe("a drain", () => {
   });
 
   describe("of a node with another task", () => {
-    async function drain(flags = ""): Promise<OperationWorld> {
+    async function drain(flags = "", name = "plain", Labels = {}): Promise<OperationWorld> {
       const { world } = await StandbyWorld.start({ hasApi: true });
-      await world.addService("plain", {});
-      world.stopsSlowly = "plain";
+      const { revision, service } = sampleService({ id: "other", name });
+      const frame = { ...service.frame, Labels };
+      await world.apply(
+        { kind: "create-service", service: { ...service, frame }, revision },
+        { kind: "create-task", task: sampleTask({ id: "other", service: "other", node: N1 }) },
+      );
+      world.stopsSlowly = "other";
       await world.skep(`node drain${flags} n1`);
       await world.pass(10);
       return world;
@@ -165,15 +172,22 @@ describe("a drain", () => {
       expect(world.running).toEqual(expect.arrayContaining(ON_N2));
     });
 
-    test("waits at most 30 s for it", async () => {
+    test("waits 30 s for it", async () => {
       const world = await drain();
-      await world.pass(23);
+      await world.pass(17);
+      expect(world.running).toEqual(expect.arrayContaining(ON_N1));
+      await world.pass(6);
       expect(world.running).toEqual(expect.arrayContaining(ON_N2));
     });
 
     test("does not wait for it under a deadline", async () => {
       const world = await drain(" --deadline 2m");
       expect(world.running).toEqual(expect.arrayContaining(ON_N2));
+    });
+
+    test("does not wait for the router", async () => {
+      const world = await drain("", ROUTER_SERVICE, { [ROUTER_MARK]: "" });
+      expect(world.running).toEqual(expect.arrayContaining([...ON_N2, "other on n1"]));
     });
   });
 
