@@ -7,7 +7,7 @@ import { currentCopy } from "../../../../scheduling/volumes/core/model/volume-st
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { liveNodeOf } from "../../../volumes/operations/core/copies.js";
-import { groupOf } from "../../../volumes/records/core/volume-group.js";
+import { oneOfEachGroup } from "../../../volumes/records/core/volume-group.js";
 import { snapshotFor, snapshotOnAnyNode } from "../plan/core/snapshots.js";
 
 interface Request {
@@ -48,12 +48,10 @@ function adviseWithoutSnapshot(view: StoreView, target: Release): string {
   const places = left.map(({ copy }) => `${copy.name} on ${copy.hostname}`);
   const absent = left.find(({ copy }) => liveNodeOf(view, copy) === undefined);
   const wait = absent === undefined ? "" : `wait until ${absent.copy.hostname} is back, `;
-  // A move takes the rest of the volume's group along.
   const keys = left.map(({ volume }) => volume.key);
-  const firstMovedWith = (key: string): string | undefined =>
-    groupOf(view, key).find((member) => keys.includes(member.key))?.key;
+  const named = oneOfEachGroup(view, keys);
   const moves = left
-    .filter(({ volume }) => firstMovedWith(volume.key) === volume.key)
+    .filter(({ volume }) => named.includes(volume.key))
     .map(({ copy, volume }) => moveCommand(view, volume, copy.hostname));
   return `. The snapshot before release ${snapshot.release} is in ${places.join(", ")}. To restore it, ${wait}move the volumes back with ${moves.join(" and ")}, and repeat the rollback`;
 }

@@ -17,6 +17,13 @@ export function groupOf(view: StoreView, key: string): readonly Volume[] {
   return linked.some((volume) => volume.key === key) ? linked : [...linked, volume].sort(byKey);
 }
 
+/** A move or a revert takes the rest of a volume's group along, so advice needs one command for each group. */
+export function oneOfEachGroup(view: StoreView, keys: readonly string[]): string[] {
+  return keys.filter(
+    (key) => groupOf(view, key).find((member) => keys.includes(member.key))?.key === key,
+  );
+}
+
 /** A slot, which connects its volumes. */
 interface Link {
   readonly id: string;

@@ -18,6 +18,7 @@ import { releasesOf } from "../../../../../store/records/core/read-releases.js";
 import { findCopy, volumeOf } from "../../../../volumes/operations/core/copies.js";
 import { initialFields, membersOf } from "../../../../volumes/operations/core/request.js";
 import { endedOperations } from "../../../../volumes/records/core/ended-operations.js";
+import { oneOfEachGroup } from "../../../../volumes/records/core/volume-group.js";
 import { pooledVolumes, snapshotFor } from "../../plan/core/snapshots.js";
 import {
   type DeploymentStep,
@@ -252,17 +253,15 @@ function pendingCopies(view: StoreView, copies: SnapshotCopies): SnapshotCopies 
   return copies.filter(({ id, key }) => currentCopy(volumeOf(view, key))?.id !== id);
 }
 
-/** A rollback restores only a whole snapshot. A revert takes the rest of the volume's group along. */
+/** A rollback restores only a whole snapshot. */
 function adviseRest(view: StoreView, pending: SnapshotCopies): string {
+  const keys = pending.map(({ key }) => key);
+  const named = oneOfEachGroup(view, keys);
   const commands: string[] = [];
-  const covered = new Set<string>();
   for (const { id, key } of pending) {
     const copy = findCopy(view, key, id);
     if (copy === undefined) return `The snapshot of ${key} was removed, so restore a backup.`;
-    if (covered.has(key)) continue;
-    commands.push(revertCommand(view, volumeOf(view, key), copy));
-    for (const member of membersOf(view, { operation: "revert", volumes: [key] }))
-      covered.add(member);
+    if (named.includes(key)) commands.push(revertCommand(view, volumeOf(view, key), copy));
   }
   return `To restore the rest, run ${commands.join(" and ")}.`;
 }
