@@ -232,15 +232,46 @@ describe("a move that a user begins", () => {
     ]);
   });
 
-  test("fails no deployment", async () => {
-    await runOnN1(shopAt(1));
+  function moveDatabaseUnderNewVersion(): void {
     project.onStart.set("app:2", () => {
       project.onStart.clear();
       void moveDatabase();
     });
+  }
+
+  test("fails no deployment", async () => {
+    await runOnN1(shopAt(1));
+    moveDatabaseUnderNewVersion();
     const { stderr } = await project.shop.deployed(shopAt(2));
     expect(stderr).toContain(
       "db was stopped for an operation on its volumes, so the deployment waits and tries again",
     );
+  });
+
+  test.each([
+    ["changes the database", shopAt(2)],
+    ["keeps the database", shopAt(2).replace("db:2", "db:1")],
+  ])("undoes no release that %s, even after its timeout", async (_, release) => {
+    await runOnN1(shopAt(1));
+    moveDatabaseUnderNewVersion();
+    const { status, stderr } = await project.shop.deploy(release, "--timeout 20s");
+    expect([status, stderr]).toEqual([1, expect.stringContaining("once that operation has ended")]);
+    await project.shop.swarm.clock.advance(MINUTE_MS);
+    await project.shop.deployed(release);
+  });
+
+  test.each([
+    ["has ended its copy and waits for it", 0],
+    ["stops it shortly before the timeout", 40_000],
+  ])("does not excuse a version that hangs, if it %s", async (_, delayMs) => {
+    await runOnN1(shopAt(1));
+    project.onStart.set("sick", () => {
+      project.onStart.clear();
+      project.shop.swarm.clock.after(delayMs, () => void moveDatabase());
+    });
+    const check = "healthcheck: { test: [CMD, check], start_period: 1h }";
+    const hanging = shopAt(1).replace('"db:1"', `sick, ${check}`);
+    const { stderr } = await project.shop.deploy(hanging, "--timeout 50s");
+    expect(stderr).toContain("was rolled back to release 1");
   });
 });

@@ -12,7 +12,11 @@ import { neverRestarts } from "../../../../orchestration/orchestrator/core/resta
 import { isRollback } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { runsOnce } from "../../releases/core/migrations.js";
-import { RECOVERY_MS, volumeDisturbance } from "../../releases/watch/core/disturbances.js";
+import {
+  isKeptStopped,
+  RECOVERY_MS,
+  volumeDisturbance,
+} from "../../releases/watch/core/disturbances.js";
 import { isScaledToZero } from "../../releases/watch/core/watched-services.js";
 import {
   type DeploymentStep,
@@ -104,7 +108,11 @@ export function planSecondTry(
   if (missing !== undefined) {
     const name = shortName(operation.Subject, serviceName(missing.frame));
     if (!isOverdue(input)) return waitFor(input, `until ${name} is back`);
-    return awaitedHost(view, missing) ? failAndAdvise(failure, reason) : failWith(failure);
+    if (awaitedHost(view, missing) !== undefined) return failAndAdvise(failure, reason);
+    const stop = lastingStop(input, missing);
+    return stop === undefined
+      ? failWith(failure)
+      : failAndAdvise(failure, stop.reason, stop.remedy);
   }
   const waiting =
     awaited.length > 0
@@ -153,7 +161,7 @@ function excuseOf(input: StageInput, service: Service): Excuse | undefined {
       remedy: "the disk has room",
     };
   const awaited = awaitedHost(view, service);
-  if (awaited === undefined) return undefined;
+  if (awaited === undefined) return lastingStop(input, service);
   return {
     reason: `${name} waits for host ${nodeHostname(awaited)}, and starts when that is back`,
   };
@@ -168,32 +176,46 @@ function hasFailedByItself(input: StageInput, service: Service): boolean {
 }
 
 function lostDependency(
-  { operation, plan, state, view }: StageInput,
+  input: StageInput,
   dependencies: readonly Service[],
   sinceMs: number,
 ): Excuse | undefined {
+  const { operation, state, view } = input;
   for (const dependency of dependencies) {
     const fromMs = Math.max(sinceMs, state.retriedAtMs ?? 0);
     const host = disturbingHost(view, dependency, state.hostLosses ?? [], fromMs);
     const name = shortName(operation.Subject, serviceName(dependency.frame));
     if (host !== undefined)
       return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
-    // The moves of the deployment itself precede the services that depend on their volumes.
-    const isMoved = plan.volumeMoves?.some(({ Services }) =>
-      Services.includes(serviceName(dependency.frame)),
-    );
-    const stop =
-      isMoved === true || state.reverts !== undefined
-        ? undefined
-        : volumeDisturbance(view, dependency);
-    if (stop !== undefined && stop.endedAtMs > fromMs)
-      return {
-        reason: `${name} was stopped for an operation on its volumes`,
-        awaits: [dependency],
-        remedy: "that operation has ended",
-      };
+    const stop = volumeDisturbance(view, dependency);
+    if (stop !== undefined && stop.endedAtMs > fromMs && !replacesVolumes(input, dependency))
+      return excuseByStop(input, dependency);
   }
   return undefined;
+}
+
+/** An operation that has begun in the second half of the timeout does not explain why nothing has progressed. */
+function lastingStop(input: StageInput, service: Service): Excuse | undefined {
+  const { atMs, state, view } = input;
+  if (replacesVolumes(input, service)) return undefined;
+  return isKeptStopped(view, service, atMs - state.timeoutMs / 2)
+    ? excuseByStop(input, service)
+    : undefined;
+}
+
+/** The deployment's own moves and reverts are no excuse, because they precede the services that depend on their volumes. */
+function replacesVolumes({ plan, state }: StageInput, { frame }: Service): boolean {
+  const isMoved = plan.volumeMoves?.some(({ Services }) => Services.includes(serviceName(frame)));
+  return isMoved === true || state.reverts !== undefined;
+}
+
+function excuseByStop({ operation }: StageInput, service: Service): Excuse {
+  const name = shortName(operation.Subject, serviceName(service.frame));
+  return {
+    reason: `${name} was stopped for an operation on its volumes`,
+    awaits: [service],
+    remedy: "that operation has ended",
+  };
 }
 
 /** A task on a host that is cut off fails for lack of a network, and reports that when the host is back. */

@@ -7,6 +7,7 @@ import { type Service, serviceName } from "../../../../../../shared/model/servic
 import { isPlaced, isReady, type Task } from "../../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import { localVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
 import type { WatchedHosts, WatchState } from "../../../../../../shared/records/watch.js";
 import { slotKey } from "../../../../../orchestration/orchestrator/core/slot.js";
 import { isUpdateInProgress } from "../../../../../orchestration/orchestrator/core/updater/update-settings.js";
@@ -133,19 +134,35 @@ export function maintenanceDisturbance(
  * restore. The tasks do not show that once they run on another node.
  */
 export function volumeDisturbance(view: StoreView, service: Service): Disturbance | undefined {
-  const { frame, id, revision } = service;
-  if (localVolumes(view.revision(id, revision)?.template ?? {}).length === 0) return undefined;
-  const slots = new Set(view.tasksOfService(id).map(slotKey));
   let endedAtMs = -Infinity;
-  for (const volume of [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, revision))) {
+  for (const volume of volumesOf(view, service)) {
     const running = operationOf(view, volume.key);
     const isStopped =
       running !== undefined && (stopOf(running) !== undefined || isCommitted(running));
     const ended = volume.backups.history.find(({ operation }) => REPLACEMENTS.includes(operation));
     endedAtMs = Math.max(endedAtMs, isStopped ? Infinity : (ended?.endedAtMs ?? -Infinity));
   }
-  const reason = `${serviceName(frame)} was stopped for an operation on its volumes`;
+  const reason = `${serviceName(service.frame)} was stopped for an operation on its volumes`;
   return endedAtMs === -Infinity ? undefined : { endedAtMs, reason };
+}
+
+/**
+ * Whether an operation on its volumes that has begun before the given time keeps the service stopped.
+ * A committed operation does not count, because it only waits for the service to start.
+ */
+export function isKeptStopped(view: StoreView, service: Service, beforeMs: number): boolean {
+  return volumesOf(view, service)
+    .map(({ key }) => operationOf(view, key))
+    .filter((running) => running !== undefined)
+    .filter(({ startedAtMs }) => startedAtMs <= beforeMs)
+    .some((running) => stopOf(running) !== undefined && !isCommitted(running));
+}
+
+function volumesOf(view: StoreView, service: Service): Volume[] {
+  const { id, revision } = service;
+  if (localVolumes(view.revision(id, revision)?.template ?? {}).length === 0) return [];
+  const slots = new Set(view.tasksOfService(id).map(slotKey));
+  return [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, revision));
 }
 
 function isUnavailable(view: StoreView, service: Service): boolean {
