@@ -47,7 +47,7 @@ const HostFault = Type.Object({
 });
 export type HostFault = Static<typeof HostFault>;
 
-/** A host that was down during a deployment. The time is on the wall clock. */
+/** A host that was down or disconnected during a deployment. The time is on the wall clock. */
 const HostLoss = Type.Object({ nodeId: Text, atMs: Type.Number() });
 export type HostLoss = Static<typeof HostLoss>;
 

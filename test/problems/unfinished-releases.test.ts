@@ -217,7 +217,10 @@ describe("a migration that fails because its database's host is lost", () => {
   /** @param added further services of the second release */
   async function failMigration(added = ""): Promise<Problem> {
     await project.deployed(file(1));
-    const loseHost = () => project.swarm.report("n1", {}, "down");
+    const loseHost = async () => {
+      while (project.state.serviceByName("myshop_migrate")?.revision === 1) await after(100);
+      await project.swarm.report("n1", {}, "down");
+    };
     const compose = file(2, "crash") + added;
     const { stderr } = await project.deployWhile(compose, "--timeout 20s", loseHost);
     expect(stderr).toMatch(/Nothing was undone, because .*host n1 .* migrate may have run in part/);
@@ -240,6 +243,16 @@ describe("a migration that fails because its database's host is lost", () => {
     await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
     expect(await after(5 * MINUTE_MS)).toEqual([]);
     expect((await project.history()).at(-1)).toContain("3 succeeded");
+  });
+
+  test("does not happen if the host is lost before it starts, which is a problem too", async () => {
+    await project.deployed(file(1));
+    await project.swarm.report("n1", {}, "disconnected");
+    const { stderr } = await project.deploy(file(2, "crash"), "--timeout 20s");
+    expect(stderr).toContain("migrate: waits for db, whose host n1 is disconnected");
+    expect(stderr).toContain("Nothing was undone, because host n1 or its engine was lost");
+    await project.swarm.report("n1", {}, "ready");
+    expect((await theProblem(5 * MINUTE_MS)).Kind).toBe("release.unfinished");
   });
 
   test("is that problem also if the release has changed another service", async () => {

@@ -129,18 +129,73 @@ test.each<[string, (host: SimWorker) => Promise<unknown>]>([
   await world.deployWithoutFaults(version);
 });
 
-test("a migration is not blamed if it gives up only after its database's host is back", async () => {
+async function pauseHost({ process }: SimWorker, forMs: number): Promise<void> {
+  process!.stop();
+  await world.advance(forMs);
+  process!.resume();
+}
+
+async function restartDaemon(host: SimWorker, forMs: number): Promise<void> {
+  host.kill();
+  await world.advance(forMs);
+  host.start();
+}
+
+test.each([
+  ["host", pauseHost],
+  ["daemon", restartDaemon],
+])("a migration is not blamed if it gives up after its database's %s is back", async (_, fault) => {
   const id = world.clients.deploy({ ...SECOND_VERSION, migratesOnce: true, migratesSlowly: true });
   const host = await hostOfTask(MIGRATION, 2);
-  const { name, nodeId, process } = await hostOfTask(DATABASE, 1);
-  expect(nodeId).not.toBe(host.nodeId);
-  process!.stop();
-  await world.advance(15_000);
-  process!.resume();
+  const database = await hostOfTask(DATABASE, 1);
+  expect(database.nodeId).not.toBe(host.nodeId);
+  await fault(database, 15_000);
   await world.advance(10_000);
   host.engine.end(runningTasks(world.context, MIGRATION)[0]!.id, 1);
   expect(await resultOf(id)).toBe("failed");
-  expect(messageOf(id)).toContain(`Nothing was undone, because host ${name} or its engine`);
+  expect(messageOf(id)).toContain(`Nothing was undone, because host ${database.name} or its`);
+});
+
+describe("the daemon on the database's host is dead", () => {
+  const version = { ...SECOND_VERSION, migratesOnce: true };
+  let host: SimWorker;
+
+  beforeEach(async () => {
+    world.context.crashesWithoutDatabase = true;
+    host = await hostOfTask(DATABASE, 1);
+    await world.advance(10_000);
+  });
+
+  test.each([20_000, 45_000])("a migration starts when it is back after %i ms", async (forMs) => {
+    host.kill();
+    await world.advance(3_000);
+    const id = world.clients.deploy(version);
+    await world.advance(forMs);
+    host.start();
+    expect(await resultOf(id)).toBe("succeeded");
+  });
+
+  test("a migration does not start, and nothing is undone, if it stays dead", async () => {
+    host.kill();
+    await world.advance(3_000);
+    const id = world.clients.deploy(version);
+    expect(await resultOf(id)).toBe("failed");
+    expect(messageOf(id)).toContain(`Nothing was undone, because host ${host.name} or its`);
+    expect(world.cluster.view.serviceByName(MIGRATION)?.revision).toBe(1);
+    host.start();
+    await world.deployWithoutFaults(version);
+  });
+
+  test("the services after a migration keep their tasks until it is back", async () => {
+    const id = world.clients.deploy({ ...version, migratesSlowly: true });
+    expect(await hostOfTask(MIGRATION, 2)).not.toBe(host);
+    await world.advance(50_000);
+    host.kill();
+    await world.advance(20_000);
+    expect(world.cluster.view.serviceByName("shop_worker")?.revision).toBe(1);
+    host.start();
+    expect(await resultOf(id)).toBe("succeeded");
+  });
 });
 
 test("a release stays if the host of its database's volume is lost for longer than the timeout", async () => {

@@ -10,14 +10,13 @@ import { shortName } from "../../../../../shared/model/stack.js";
 import type { DeploymentFailure, HostFault } from "../../../../../shared/records/deployment.js";
 import { neverRestarts } from "../../../../orchestration/orchestrator/core/restart.js";
 import { isRollback } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
-import { findRecord } from "../../../../store/records/core/read-records.js";
 import { runsOnce } from "../../releases/core/migrations.js";
 import {
   isKeptStopped,
   RECOVERY_MS,
   volumeDisturbance,
 } from "../../releases/watch/core/disturbances.js";
-import { isScaledToZero } from "../../releases/watch/core/watched-services.js";
+import { dependenciesOf, type LostDependency } from "./dependencies.js";
 import {
   type DeploymentStep,
   type StageInput,
@@ -27,12 +26,12 @@ import {
 } from "./deployment-step.js";
 import {
   awaitedHost,
-  canServe,
   disturbingHost,
   failedTasks,
   fullHost,
   hostLostUnder,
   interruptingHost,
+  servesNewTasks,
 } from "./lost-hosts.js";
 import type { StagedService } from "./stage.js";
 
@@ -48,8 +47,15 @@ interface Excuse {
   readonly remedy?: string;
 }
 
-/** Plans the step after services of a rollout have failed, or have not converged in time. */
-export function planServiceFailure(input: StageInput, failure: DeploymentFailure): DeploymentStep {
+/**
+ * Plans the step after services of a rollout have failed, or have not converged in time.
+ * @param awaited the dependencies for which other services were still held back
+ */
+export function planServiceFailure(
+  input: StageInput,
+  failure: DeploymentFailure,
+  awaited: readonly LostDependency[],
+): DeploymentStep {
   if (failure.reasonToKeep !== undefined) return failWith(failure);
   const failing = presentServices(input, failure.services);
   const excuses = failing.map((service) => excuseOf(input, service));
@@ -57,11 +63,10 @@ export function planServiceFailure(input: StageInput, failure: DeploymentFailure
   if (blamed.length > 0 && blamed.every((service) => mayYetBeExcused(input, service)))
     return { kind: "wait", name: "cause", wakeInMs: SECOND_MS / 4 };
   if (blamed.length > 0 || failing.length < failure.services.length) return failWith(failure);
-  return planExcused(
-    input,
-    failure,
-    excuses.filter((excuse) => excuse !== undefined),
-  );
+  const waits = awaited
+    .filter(({ name }) => !failure.services.includes(name))
+    .map(({ host, name }) => ({ reason: describeLossOf(input, name, host) }));
+  return planExcused(input, failure, [...excuses.filter((each) => each !== undefined), ...waits]);
 }
 
 /** Plans the step after the routes of these services have not answered. */
@@ -73,7 +78,7 @@ export function planRouteFailure(
   const failure = { message: lines.join("\n"), services: [] };
   const needed = presentServices(input, routed).flatMap((service) => [
     service,
-    ...dependenciesOf(input, service),
+    ...dependenciesOf(input, serviceName(service.frame)),
   ]);
   const excuse = lostDependency(input, needed, Date.parse(input.operation.StartedAt));
   return planExcused(input, failure, excuse === undefined ? [] : [excuse]);
@@ -104,7 +109,7 @@ export function planSecondTry(
 ): DeploymentStep {
   const { operation, state, view } = input;
   const { awaited, failure, reason } = hostFault;
-  const missing = presentServices(input, awaited).find((service) => !canServe(view, service));
+  const missing = presentServices(input, awaited).find((service) => !servesNewTasks(view, service));
   if (missing !== undefined) {
     const name = shortName(operation.Subject, serviceName(missing.frame));
     if (!isOverdue(input)) return waitFor(input, `until ${name} is back`);
@@ -145,8 +150,11 @@ function excuseOf(input: StageInput, service: Service): Excuse | undefined {
     : `${name} is not restarted`;
   if (hasFailedByItself(input, service)) {
     const excuse =
-      lostDependency(input, dependenciesOf(input, service), deployedAtMs(input, service)) ??
-      lostOwnHost(input, service);
+      lostDependency(
+        input,
+        dependenciesOf(input, serviceName(service.frame)),
+        deployedAtMs(input, service),
+      ) ?? lostOwnHost(input, service);
     const policy = view.revision(service.id, service.revision)?.template.RestartPolicy ?? {};
     if (excuse === undefined || !neverRestarts(policy)) return excuse;
     return { reason: `${excuse.reason}, and ${consequence}` };
@@ -180,13 +188,13 @@ function lostDependency(
   dependencies: readonly Service[],
   sinceMs: number,
 ): Excuse | undefined {
-  const { operation, state, view } = input;
+  const { state, view } = input;
   for (const dependency of dependencies) {
     const fromMs = Math.max(sinceMs, state.retriedAtMs ?? 0);
     const host = disturbingHost(view, dependency, state.hostLosses ?? [], fromMs);
-    const name = shortName(operation.Subject, serviceName(dependency.frame));
+    const name = serviceName(dependency.frame);
     if (host !== undefined)
-      return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
+      return { reason: describeLossOf(input, name, host), awaits: [dependency] };
     const stop = volumeDisturbance(view, dependency);
     if (stop !== undefined && stop.endedAtMs > fromMs && !replacesVolumes(input, dependency))
       return excuseByStop(input, dependency);
@@ -230,26 +238,12 @@ function lostOwnHost({ state, view }: StageInput, service: Service): Excuse | un
 }
 
 function mayYetBeExcused(input: StageInput, service: Service): boolean {
-  if (dependenciesOf(input, service).length === 0) return false;
+  if (dependenciesOf(input, serviceName(service.frame)).length === 0) return false;
   const crashesAtMs = failedTasks(input.view, service)
     .filter(({ status }) => status.state === "failed")
     .map(({ updatedAtMs }) => updatedAtMs);
   const ageMs = input.atMs - Math.min(...crashesAtMs);
   return ageMs >= 0 && ageMs < NOTICED_WITHIN_MS;
-}
-
-/** Lists the servers to which the `depends_on` of a service leads. */
-function dependenciesOf(input: StageInput, { frame }: Service): Service[] {
-  const { operation, view } = input;
-  const { Source } = findRecord(view, "deployment", operation.Subject)?.facts.release ?? {};
-  const names = new Set([serviceName(frame)]);
-  // The services are in start order, so one pass from the end finds the indirect dependencies too.
-  for (const { DependsOn, Name } of Source?.Services.toReversed() ?? [])
-    if (names.has(Name)) for (const dependency of DependsOn) names.add(dependency.Name);
-  names.delete(serviceName(frame));
-  return presentServices(input, [...names]).filter(
-    (service) => !runsOnce(view, service) && !isScaledToZero(service),
-  );
 }
 
 /** An update that has rolled back by itself has changed the service again, so the start of that update counts. */
@@ -262,6 +256,10 @@ function deployedAtMs({ operation }: StageInput, { update, updatedAtMs }: Servic
 
 function describeLoss(host: Node): string {
   return `host ${nodeHostname(host)} or its engine was lost`;
+}
+
+function describeLossOf({ operation }: StageInput, service: string, host: Node): string {
+  return `${describeLoss(host)} while it ran ${shortName(operation.Subject, service)}`;
 }
 
 function isOverdue(input: StageInput): boolean {

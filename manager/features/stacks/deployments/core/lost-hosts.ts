@@ -1,7 +1,7 @@
 /** Finds what the loss of a host, or a restart of its engine, has done to a service. Times are on the wall clock. */
 import type { RollbackPlan } from "../../../../../shared/docker-api/release.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
-import { isDown, type Node } from "../../../../../shared/model/node.js";
+import type { Node } from "../../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import {
@@ -32,10 +32,27 @@ export function disturbingHost(
     if (!isTerminal(task.status.state) && isAbsent(node) && node.updatedAtMs >= sinceMs)
       return node;
   }
-  return canServe(view, service) ? undefined : awaitedHost(view, service);
+  if (servesNewTasks(view, service)) return undefined;
+  return disconnectedHost(view, service) ?? awaitedHost(view, service);
 }
 
-/** Adds the hosts that have gone down since the given time. @returns undefined if the stored losses are complete */
+export function servesNewTasks(view: StoreView, service: Service): boolean {
+  return canServe(view, service) && disconnectedHost(view, service) === undefined;
+}
+
+/**
+ * Finds a disconnected host that runs a task of the service. That task gets connections until the host is down.
+ * It cannot answer new tasks, because its host does not learn their addresses.
+ */
+function disconnectedHost(view: StoreView, { id }: Service): Node | undefined {
+  return view
+    .tasksOfService(id)
+    .filter((task) => shouldRun(task.desired) && task.status.state === "running")
+    .map((task) => nodeOf(view, task))
+    .find((node) => node?.status.state === "disconnected");
+}
+
+/** Adds the hosts that have gone down or have disconnected since the given time. @returns undefined if the stored losses are complete */
 export function withNewLosses(
   view: StoreView,
   stored: readonly HostLoss[],
@@ -43,7 +60,7 @@ export function withNewLosses(
 ): HostLoss[] | undefined {
   const added = view
     .nodes()
-    .filter((node) => isDown(node) && node.updatedAtMs >= sinceMs)
+    .filter((node) => isAbsent(node) && node.updatedAtMs >= sinceMs)
     .filter((node) => !stored.some((loss) => isLossOf(loss, node.id, node.updatedAtMs)))
     .map(({ id, updatedAtMs }) => ({ nodeId: id, atMs: updatedAtMs }));
   if (added.length === 0) return undefined;

@@ -1,6 +1,7 @@
 /** The stage that deploys services, each when those that it depends on are ready, and waits until all tasks run. */
 import { goDuration, NS_PER_MS, SECOND_MS } from "../../../../../shared/core/time.js";
 import type { OperationRow } from "../../../../../shared/docker-api/operation.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
 import { shortName } from "../../../../../shared/model/stack.js";
 import type {
   DeploymentFailure,
@@ -11,6 +12,7 @@ import type { ProgressRow } from "../../../../../shared/rollout/core/rows.js";
 import { planServiceFailure } from "./blame.js";
 import { withVolumes } from "./data/move-volumes.js";
 import { isSnapshotDue, planAroundSnapshot } from "./data/take-snapshot.js";
+import { heldBackServices, type LostDependency } from "./dependencies.js";
 import {
   type DeploymentStep,
   nextStage,
@@ -31,7 +33,9 @@ export function planRollout(input: StageInput, services: readonly StagedService[
     const service = services[state.deployed.length];
     return service === undefined ? nextStage(input) : deploy(input, service);
   }
-  const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
+  const due = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
+  const heldBack = heldBackServices(input, due.next);
+  const step = without(input, due, heldBack);
   const begun = planNext(input, step.next);
   if (begun !== undefined) return begun;
   const hostLosses = withNewLosses(view, state.hostLosses ?? [], Date.parse(operation.StartedAt));
@@ -39,7 +43,7 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
   if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
-    return planFailure(input, failureOf(input, services, step), rows);
+    return planFailure(input, failureOf(input, services, step), rows, [...heldBack.values()]);
   const outages = failedOutages(input);
   if (outages.size > 0) {
     // The other services have not failed, so the failure names only those that are down.
@@ -49,6 +53,23 @@ export function planRollout(input: StageInput, services: readonly StagedService[
     return planFailure(input, failureOf(down, failed, last), rowsOf(down, last.rows));
   }
   return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
+}
+
+/** Takes these services out of the step, and lets their rows say why they wait. */
+function without(
+  { operation }: StageInput,
+  step: RolloutStep<StagedService>,
+  heldBack: ReadonlyMap<string, LostDependency>,
+): RolloutStep<StagedService> {
+  const rows = step.rows.map((row) => {
+    const lost = heldBack.get(row.id);
+    if (lost === undefined) return row;
+    const { host } = lost;
+    const name = shortName(operation.Subject, lost.name);
+    const fault = host.status.state === "disconnected" ? "is disconnected" : "was lost";
+    return { ...row, text: `waits for ${name}, whose host ${nodeHostname(host)} ${fault}` };
+  });
+  return { ...step, next: step.next.filter(({ name }) => !heldBack.has(name)), rows };
 }
 
 /** @returns undefined if none of the services whose turn has come can be deployed now */
@@ -62,8 +83,9 @@ function planFailure(
   input: StageInput,
   failure: DeploymentFailure,
   rows: OperationRow[],
+  awaited: readonly LostDependency[] = [],
 ): DeploymentStep {
-  const step = planServiceFailure(input, failure);
+  const step = planServiceFailure(input, failure, awaited);
   return step.kind === "change" ? { ...step, rows } : step;
 }
 
