@@ -47,8 +47,12 @@ const HostFault = Type.Object({
 });
 export type HostFault = Static<typeof HostFault>;
 
-/** A host that was down or disconnected during a deployment. The time is on the wall clock. */
-const HostLoss = Type.Object({ nodeId: Text, atMs: Type.Number() });
+/** A host that was down or disconnected during a deployment. The times are on the wall clock. */
+const HostLoss = Type.Object({
+  nodeId: Text,
+  atMs: Type.Number(),
+  returnedAtMs: Type.Optional(Type.Number()),
+});
 export type HostLoss = Static<typeof HostLoss>;
 
 export const DeploymentState = Type.Object({

@@ -2,7 +2,9 @@
 import { beforeEach, describe, expect, test } from "vitest";
 
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
+import { operationOf } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
+import type { NodeId } from "../../shared/model/ids.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { DataProject } from "../backups/data-project.js";
 
@@ -54,6 +56,23 @@ test("the plan names the move, the service stops once, and a rollback takes the 
   );
   expect(project.takeEvents()).toEqual(["end db:2 on n2", "start db:1 on n1"]);
   expect(await settledDisks()).toEqual(["n1 data=more rows"]);
+});
+
+test("a move that has begun does not wait for the host of a dependency", async () => {
+  const { shop } = project;
+  const cache =
+    "cache: { image: cache, deploy: { placement: { constraints: [node.hostname!=n1, node.hostname!=n2] } } }";
+  const onHost = (host: string) => file(cache, service("db", "db:1", host, "depends_on: [cache]"));
+  await runOnN1(onHost("n1"));
+  const [task] = await shop.swarm.tasks("myshop_cache");
+  const cacheHost = () => shop.state.node(task!.NodeID as NodeId)!;
+  shop.swarm.api.store.watch(() => {
+    const isMoving = operationOf(shop.state, "myshop_data") !== undefined;
+    if (isMoving && cacheHost().status.state === "ready")
+      void shop.swarm.report(cacheHost().description!.Hostname!, {}, "disconnected");
+  });
+  await shop.deployed(onHost("n2"));
+  expect(project.takeEvents()).toEqual(["end db:1 on n1", "start db:1 on n2"]);
 });
 
 test("a change of the constraint alone moves the volume", async () => {

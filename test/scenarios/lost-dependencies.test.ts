@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { NodeId } from "../../shared/model/ids.js";
+import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { ReleasedProject } from "../setup/released-project.js";
 
 let shop: ReleasedProject;
@@ -62,4 +62,45 @@ test("a rollback whose tasks fail names that host, although another replica is r
   const host = await disconnectQueue();
   const { status, stderr } = await shop.swarm.skep("rollback -p myshop --timeout 1m 2");
   expect([status, stderr]).toEqual([1, expect.stringContaining(`host ${host} or its engine`)]);
+});
+
+test("a host that returns first reports what has become of its tasks", async () => {
+  const { clock, hosts } = shop.swarm;
+  const pinned = (image: string) =>
+    file(image).replace("healthcheck", 'volumes: ["/srv/queue:/data"]\n    healthcheck');
+  await shop.deployed(pinned("app:1"));
+  const [task] = await shop.swarm.tasks("myshop_queue");
+  const host = await disconnectQueue();
+  await shop.swarm.report(host, {}, "down");
+  await clock.advance(5 * SECOND_MS);
+  const backAtMs = clock.wallMs() + 10 * SECOND_MS;
+  clock.after(10 * SECOND_MS, () => void shop.swarm.report(host, {}, "ready"));
+  clock.after(10_500, () => void hosts.end(task!.ID as TaskId, 255, { endedUnobserved: true }));
+  await shop.deployed(pinned("app:2"));
+  expect((await deployedAtMs()) - backAtMs).toBeGreaterThan(20 * SECOND_MS);
+});
+
+test("a host that was away from the start is awaited until its task is ready again", async () => {
+  const { clock, hosts } = shop.swarm;
+  await shop.deployed(file("app:1"));
+  const [task] = await shop.swarm.tasks("myshop_queue");
+  const host = await disconnectQueue();
+  const backAtMs = clock.wallMs() + 10 * SECOND_MS;
+  clock.after(10 * SECOND_MS, () => void shop.swarm.report(host, {}, "ready"));
+  clock.after(10_500, () => void hosts.end(task!.ID as TaskId, 1));
+  await shop.deployed(file("app:2"));
+  expect((await deployedAtMs()) - backAtMs).toBeGreaterThan(20 * SECOND_MS);
+});
+
+test("a host that is back does not explain for long why a dependency is not ready", async () => {
+  const { clock } = shop.swarm;
+  const hanging = file("app:2").replace("warms-up-20s", "sick").replace("1m", "1h");
+  await shop.deployed(file("app:1"));
+  for (const { description } of shop.state.nodes()) {
+    const host = description!.Hostname!;
+    clock.after(10 * SECOND_MS, () => void shop.swarm.report(host, {}, "disconnected"));
+    clock.after(12 * SECOND_MS, () => void shop.swarm.report(host, {}, "ready"));
+  }
+  await shop.deploy(hanging, "--timeout 3m --rollback=false");
+  expect(await shop.image()).toBe("app:2");
 });

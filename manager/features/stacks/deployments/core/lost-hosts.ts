@@ -1,6 +1,7 @@
 /** Finds what the loss of a host, or a restart of its engine, has done to a service. Times are on the wall clock. */
 import type { RollbackPlan } from "../../../../../shared/docker-api/release.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
+import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
@@ -44,48 +45,59 @@ export function servesNewTasks(view: StoreView, service: Service): boolean {
  * Finds a disconnected host that runs a task of the service. That task gets connections until the host is down.
  * It cannot answer new tasks, because its host does not learn their addresses.
  */
-function disconnectedHost(view: StoreView, { id }: Service): Node | undefined {
+export function disconnectedHost(view: StoreView, { id }: Service): Node | undefined {
+  return runningHosts(view, id).find((node) => node.status.state === "disconnected");
+}
+
+/** Adds the hosts that are absent, and the time of each return. @returns undefined if the stored losses are complete */
+export function withNewLosses(
+  view: StoreView,
+  stored: readonly HostLoss[],
+): HostLoss[] | undefined {
+  const changed = view.nodes().flatMap((node): HostLoss[] => {
+    const { id, updatedAtMs } = node;
+    const lasting = stored.find((loss) => loss.nodeId === id && loss.returnedAtMs === undefined);
+    if (!isAbsent(node)) return lasting ? [{ ...lasting, returnedAtMs: updatedAtMs }] : [];
+    return lasting?.atMs === updatedAtMs ? [] : [{ nodeId: id, atMs: updatedAtMs }];
+  });
+  if (changed.length === 0) return undefined;
+  return [
+    ...stored.filter((loss) => !changed.some(({ nodeId }) => nodeId === loss.nodeId)),
+    ...changed,
+  ];
+}
+
+/** Finds a host that has returned after the given time, and is said to run a task of the service. */
+export function returnedHost(
+  view: StoreView,
+  { id }: Service,
+  losses: readonly HostLoss[],
+  sinceMs: number,
+): Node | undefined {
+  const returned = losses.filter(({ returnedAtMs = -Infinity }) => returnedAtMs > sinceMs);
+  return runningHosts(view, id).find((node) => returned.some(({ nodeId }) => nodeId === node.id));
+}
+
+function runningHosts(view: StoreView, id: ServiceId): Node[] {
   return view
     .tasksOfService(id)
     .filter((task) => shouldRun(task.desired) && task.status.state === "running")
     .map((task) => nodeOf(view, task))
-    .find((node) => node?.status.state === "disconnected");
+    .filter((node) => node !== undefined);
 }
 
-/** Adds the hosts that have gone down or have disconnected since the given time. @returns undefined if the stored losses are complete */
-export function withNewLosses(
-  view: StoreView,
-  stored: readonly HostLoss[],
-  sinceMs: number,
-): HostLoss[] | undefined {
-  const added = view
-    .nodes()
-    .filter((node) => isAbsent(node) && node.updatedAtMs >= sinceMs)
-    .filter((node) => !stored.some((loss) => isLossOf(loss, node.id, node.updatedAtMs)))
-    .map(({ id, updatedAtMs }) => ({ nodeId: id, atMs: updatedAtMs }));
-  if (added.length === 0) return undefined;
-  return [
-    ...stored.filter((loss) => !added.some(({ nodeId }) => nodeId === loss.nodeId)),
-    ...added,
-  ];
-}
-
-/** Finds the host of the task, if that was lost after the given time while it had the task. It may be back by now. */
+/** Finds the host of the task, if that was lost while it had the task, and its loss or its return came after the given time. */
 export function hostLostUnder(
   view: StoreView,
   task: Task,
   losses: readonly HostLoss[],
   sinceMs: number,
 ): Node | undefined {
-  const fromMs = Math.max(sinceMs, task.createdAtMs);
-  const loss = losses.find((each) => isLossOf(each, task.nodeId, fromMs));
-  if (loss === undefined) return undefined;
+  const loss = losses.find(({ nodeId }) => nodeId === task.nodeId);
+  if (loss === undefined || loss.atMs < task.createdAtMs) return undefined;
+  if ((loss.returnedAtMs ?? loss.atMs) < sinceMs) return undefined;
   const hadEnded = isTerminal(task.status.state) && task.updatedAtMs < loss.atMs;
   return hadEnded ? undefined : nodeOf(view, task);
-}
-
-function isLossOf(loss: HostLoss, nodeId: string | undefined, sinceMs: number): boolean {
-  return loss.nodeId === nodeId && loss.atMs >= sinceMs;
 }
 
 /** Whether the service has a ready task on a host that is present. The last report of an absent host may be outdated. */

@@ -33,13 +33,13 @@ export function planRollout(input: StageInput, services: readonly StagedService[
     const service = services[state.deployed.length];
     return service === undefined ? nextStage(input) : deploy(input, service);
   }
+  const hostLosses = withNewLosses(view, state.hostLosses ?? []);
+  if (hostLosses !== undefined) return { kind: "change", state: { hostLosses } };
   const due = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
   const heldBack = heldBackServices(input, due.next);
   const step = without(input, due, heldBack);
   const begun = planNext(input, step.next);
   if (begun !== undefined) return begun;
-  const hostLosses = withNewLosses(view, state.hostLosses ?? [], Date.parse(operation.StartedAt));
-  if (hostLosses !== undefined) return { kind: "change", state: { hostLosses } };
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
   if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)

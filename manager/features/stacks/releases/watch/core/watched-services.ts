@@ -91,6 +91,6 @@ export function isScaledToZero({ frame }: Service): boolean {
   return frame.Mode?.Replicated?.Replicas === 0;
 }
 
-function keepsRunning(view: StoreView, service: Service): boolean {
+export function keepsRunning(view: StoreView, service: Service): boolean {
   return !isScheduled(service.frame) && !runsOnce(view, service);
 }
