@@ -27,6 +27,7 @@ const NETWORK_RULES: ObjectRules = {
       attached: flag("kind", "attachment", undefined),
       standby: flag("role", "standby", undefined),
       lost: flag("node", "down", undefined),
+      stopping: flag("shutsDown", true, undefined),
     },
   },
   "skep.dispatcher.v1.RoutedTask": { fields: { canary: flag("pool", "canary", "main") } },
@@ -79,6 +80,6 @@ function nodeNetworksFromMessage(message: WireObject): NodeNetworks {
 }
 
 /** A field that says yes or no, as a property with a word for either. */
-function flag(property: string, yes: string, no: string | undefined): FieldRule {
+function flag(property: string, yes: string | true, no: string | undefined): FieldRule {
   return { property, read: (value) => (value === true ? yes : no), write: (word) => word === yes };
 }

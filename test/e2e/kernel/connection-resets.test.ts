@@ -5,7 +5,9 @@ import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import type { TaskId } from "../../../shared/model/ids.js";
+import type { Clock } from "../../../shared/ports/clock.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { Kernel } from "../../../worker/network/kernel/kernel.js";
 import { ConnectionResetter } from "../../../worker/network/resets/connection-resetter.js";
@@ -17,6 +19,7 @@ const VIP = "127.0.0.92";
 /** A task without any connection is skipped. */
 const CONNECTED_TASK = `
 const net = require("net");
+process.on("uncaughtException", console.error);
 net.createServer().listen(80, "127.0.0.1", () => net.connect(80, "127.0.0.1", () => console.log("connected")));
 `;
 const REMAINING = "10.0.0.22";
@@ -90,6 +93,19 @@ function overlay(endpoints: readonly object[]) {
   return { networks: [network], ports: [] } as never;
 }
 
+async function startClient(namespaces: Namespaces, clock: Clock) {
+  const host = new Kernel({ path: PATH, namespace: `/run/netns/${namespaces.add("host")}` });
+  const namespace = `/run/netns/${namespaces.add("task")}`;
+  const inside = new Kernel({ path: PATH, namespace });
+  await insertEntries(inside);
+  const task = spawn("nsenter", [`--net=${namespace}`, process.execPath, "-e", CONNECTED_TASK]);
+  onTestFinished(() => void task.kill());
+  await once(task.stdout, "data");
+  const pids = () => new Map([["client" as TaskId, task.pid!]]);
+  const resetter = new ConnectionResetter({ kernel: host, clock, logger: silentLogger, pids });
+  return { host, inside, resetter };
+}
+
 describeWithLab("a client in a task", () => {
   const server = { taskId: "server", addresses: ["10.0.0.2"] };
 
@@ -98,21 +114,8 @@ describeWithLab("a client in a task", () => {
     ["that is no longer the primary", { ...server, role: "standby" }],
   ])("keeps the entries of closed connections to a task %s", async (_what, after) => {
     using namespaces = new Namespaces();
-    const host = new Kernel({ path: PATH, namespace: `/run/netns/${namespaces.add("host")}` });
-    const namespace = `/run/netns/${namespaces.add("task")}`;
-    const inside = new Kernel({ path: PATH, namespace });
-    await insertEntries(inside);
-    const task = spawn("nsenter", [`--net=${namespace}`, process.execPath, "-e", CONNECTED_TASK]);
-    onTestFinished(() => void task.kill());
-    await once(task.stdout, "data");
+    const { host, inside, resetter } = await startClient(namespaces, systemClock);
     const deletions = vi.spyOn(host, "deleteConntrackEntries");
-    const pids = () => new Map([["client" as TaskId, task.pid!]]);
-    const resetter = new ConnectionResetter({
-      kernel: host,
-      clock: systemClock,
-      logger: silentLogger,
-      pids,
-    });
 
     resetter.observe(overlay([server]));
     resetter.observe(overlay([after]));
@@ -127,5 +130,25 @@ describeWithLab("a client in a task", () => {
       "10.0.0.2 LAST_ACK",
       "10.0.0.2 TIME_WAIT",
     ]);
+  });
+
+  test("keeps a connection to the task's own address while that task's host shuts down", async () => {
+    using namespaces = new Namespaces();
+    const clock = new ManualClock();
+    const { inside, resetter } = await startClient(namespaces, clock);
+    const direct = async () =>
+      (await inside.runOrThrow(["ss", "-Htn", "state", "established", "dst", "127.0.0.1:80"]))
+        .stdout;
+    const member = { ...server, addresses: [...server.addresses, "127.0.0.1"] };
+
+    resetter.observe(overlay([member]));
+    resetter.observe(overlay([{ ...member, node: "down", shutsDown: true }]));
+
+    await eventuallyPasses(async () => {
+      expect(await entriesOf(inside)).not.toContain("10.0.0.2 ESTABLISHED");
+    });
+    expect(await direct()).not.toBe("");
+    await clock.advance(15_000);
+    await eventuallyPasses(async () => expect(await direct()).toBe(""));
   });
 });

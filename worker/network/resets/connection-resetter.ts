@@ -35,6 +35,11 @@ import {
 
 /** Tasks that end within this time are handled together, after their own last packets. */
 const ENDED_DELAY_MS = 1_000;
+/**
+ * The tasks of a host that shuts down keep the connections to their own addresses for so long. A primary that loses
+ * its standbys just before it stops may record that none of them has its data, and then none takes over.
+ */
+const SHUTDOWN_MS = 15_000;
 /** This is longer than a round trip and one retransmission. */
 const ANSWER_LIMIT_MS = 3_000;
 /** Sockets to clients that are open at once. */
@@ -58,6 +63,7 @@ export class ConnectionResetter {
   #state: NodeNetworks | undefined;
   #gone: GoneAddress[] = [];
   #timer: Timer | undefined;
+  readonly #shutdownTimers = new Set<Timer>();
 
   constructor(options: ResetterOptions) {
     this.#options = options;
@@ -70,18 +76,32 @@ export class ConnectionResetter {
     this.#resetDemoted(formerPrimaries(this.#state, state));
     this.#state = state;
     this.#gone = [...this.#gone, ...gone];
-    if (gone.some(({ how }) => how === "down")) this.#resetGone();
+    this.#resetAfterShutdown(gone.filter(({ how }) => how === "stopping"));
+    if (gone.some(({ how }) => how !== "ended")) this.#resetGone();
     else if (gone.length > 0)
       this.#timer ??= this.#options.clock.after(ENDED_DELAY_MS, () => this.#resetGone());
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    for (const timer of [this.#timer, ...this.#shutdownTimers]) timer?.cancel();
     this.#timer = undefined;
+    this.#shutdownTimers.clear();
+  }
+
+  #resetAfterShutdown(stopping: readonly GoneAddress[]): void {
+    if (stopping.length === 0) return;
+    const timer = this.#options.clock.after(SHUTDOWN_MS, () => {
+      this.#shutdownTimers.delete(timer);
+      const ended = stopping.map((each): GoneAddress => ({ ...each, how: "ended" }));
+      this.#gone = [...this.#gone, ...ended];
+      this.#resetGone();
+    });
+    this.#shutdownTimers.add(timer);
   }
 
   #resetGone(): void {
-    this.stop();
+    this.#timer?.cancel();
+    this.#timer = undefined;
     const { networks = [], ports = [] } = this.#state ?? {};
     const endpoints = networks
       .flatMap((network) => network.endpoints)
@@ -89,7 +109,7 @@ export class ConnectionResetter {
     // The address of a task that has ended may have a new owner.
     const alive = new Set(endpoints.flatMap(({ addresses }) => addresses));
     const gone = this.#gone.splice(0).filter(({ address }) => !alive.has(address));
-    const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
+    const ofClients = gone.filter(({ isIngress }) => !isIngress);
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
     const ofPorts = gone.filter(({ isIngress }) => isIngress).map(({ address }) => address);
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
@@ -122,12 +142,14 @@ export class ConnectionResetter {
       });
   }
 
-  async #resetInside(pid: number, gone: readonly string[]): Promise<void> {
+  async #resetInside(pid: number, gone: readonly GoneAddress[]): Promise<void> {
     const snmp = readNetworkTable(pid, "snmp");
     if (snmp === undefined || !hasConnections(snmp)) return;
     const namespace = namespaceOf(pid);
-    const flows = await this.#flowsTo(gone, namespace);
-    await this.#destroySockets(flows, gone, namespace);
+    const backends = gone.map(({ address }) => address);
+    const direct = gone.filter(({ how }) => how !== "stopping").map(({ address }) => address);
+    const flows = await this.#flowsTo(backends, namespace);
+    await this.#destroySockets(flows, direct, namespace);
     // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
     for (const backend of new Set(flows.map((flow) => flow.backend)))
       await this.#deleteEntries(OPEN_STATES, ["--reply-src", backend], namespace);

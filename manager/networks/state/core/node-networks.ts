@@ -18,6 +18,7 @@ import {
   hasNetworkFault,
   hasNetworkPlugin,
   isDown,
+  isShutDown,
   type Node,
   underlayAddress,
 } from "../../../../shared/model/node.js";
@@ -348,7 +349,7 @@ function hasSameDataPath(before: Cluster | undefined, after: Cluster | undefined
 }
 
 function changesReachability(before: Node | undefined, after: Node | undefined): boolean {
-  return isDown(before) !== isDown(after) || hasNetworkFault(before) !== hasNetworkFault(after);
+  return [isDown, isShutDown, hasNetworkFault].some((holds) => holds(before) !== holds(after));
 }
 
 function hasOverlays(node: Node | undefined): boolean {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { NetworkId } from "../../../../shared/model/ids.js";
+import { SHUTS_DOWN } from "../../../../shared/model/node.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { sampleNode, sampleService, sampleTask } from "../../../../test/samples/objects.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -8,11 +9,12 @@ import { endpointsOfService } from "./service-endpoints.js";
 
 const N1 = "n1" as NetworkId;
 
-/** The names of a running task whose container has this `--hostname`. */
-function namesWith(
+/** The endpoint of a running task whose container has this `--hostname`. */
+function endpointWith(
   hostname: string | undefined,
   status: Partial<Task["status"]> = {},
-): readonly string[] {
+  node = sampleNode({ id: "host-a" }),
+) {
   const template = hostname === undefined ? {} : { ContainerSpec: { Hostname: hostname } };
   const { service, revision } = sampleService({ template });
   const containerId = "0db39612f6a066498f51bfb3ef84ab08";
@@ -25,13 +27,32 @@ function namesWith(
   const view = {
     service: () => service,
     revision: () => revision,
-    node: () => sampleNode({ id: "host-a" }),
+    node: () => node,
     network: () => ({ id: N1, spec: { Name: "app" } }),
     tasksOfService: () => [task],
   } as unknown as StoreView;
-  const [endpoint] = endpointsOfService(view, service.id).networks.get(N1)?.endpoints ?? [];
-  return endpoint?.names ?? [];
+  return endpointsOfService(view, service.id).networks.get(N1)!.endpoints[0]!;
 }
+
+function namesWith(hostname: string | undefined, status: Partial<Task["status"]> = {}) {
+  return endpointWith(hostname, status).names;
+}
+
+test.each([
+  ["heartbeat failure", undefined],
+  [SHUTS_DOWN, true],
+])(
+  "the endpoint on a node that is down with '%s' says whether it may still run",
+  (message, flag) => {
+    const host = sampleNode({ id: "host-a", state: "down" });
+    const { node, shutsDown } = endpointWith(
+      "db",
+      {},
+      { ...host, status: { ...host.status, message } },
+    );
+    expect([node, shutsDown]).toEqual(["down", flag]);
+  },
+);
 
 test.each([
   [undefined, []],

@@ -26,7 +26,12 @@ import {
   type NetworkAddresses,
   overlayTargets,
 } from "../../../../shared/model/network.js";
-import { hasNetworkFault, isDown, nodeHostname } from "../../../../shared/model/node.js";
+import {
+  hasNetworkFault,
+  isDown,
+  isShutDown,
+  nodeHostname,
+} from "../../../../shared/model/node.js";
 import type {
   Endpoint,
   IngressPort,
@@ -161,6 +166,7 @@ interface PlacedTask {
   readonly names: readonly string[];
   readonly state: Endpoint["state"];
   readonly node?: "down";
+  readonly shutsDown?: true;
   readonly withheldName?: string;
 }
 
@@ -180,7 +186,9 @@ function toPlacedTask(
       state: "silent",
       ...(hostname && { withheldName: hostname }),
     });
-    if (view.node(task.nodeId)?.status.state === "down") return { ...nameless(), node: "down" };
+    const node = view.node(task.nodeId);
+    if (isShutDown(node)) return { ...nameless(), node: "down", shutsDown: true };
+    if (node?.status.state === "down") return { ...nameless(), node: "down" };
     const state = serves(task) ? "serving" : "silent";
     const keepsNames = task.status.notReady !== undefined && shouldRun(task.desired);
     if (state === "silent" && !keepsNames) {

@@ -21,6 +21,7 @@ test.each([
   ["a task that is stopping keeps its connections", [SERVING], [STOPPING], []],
   ["a task has ended", [STOPPING], [], ["ended"]],
   ["its node is down", [SERVING], [DOWN], ["down"]],
+  ["its host shuts down", [SERVING], [{ ...DOWN, shutsDown: true }], ["stopping"]],
   ["a node that stays down counts once", [DOWN], [DOWN], []],
   ["and not again when its task is removed", [DOWN], [], []],
   ["the node returns", [DOWN], [SERVING], []],

@@ -7,8 +7,8 @@ import {
 
 export interface GoneAddress {
   readonly address: string;
-  /** `ended`: its own kernel has usually closed its connections. `down`: nothing will. */
-  readonly how: "ended" | "down";
+  /** `ended`: its own kernel has usually closed its connections. `stopping`: it is about to. `down`: nothing will. */
+  readonly how: "ended" | "stopping" | "down";
   /** Published ports may lead to the address. */
   readonly isIngress: boolean;
   /** A router on this host may be connected to it. */
@@ -35,13 +35,18 @@ export function goneAddresses(
         if (endpoint !== undefined && endpoint.node !== "down") continue;
         gone.push({
           address,
-          how: endpoint ? "down" : "ended",
+          how: howGone(endpoint),
           isIngress: kind === "ingress",
           ...(routed && { isRouted: true }),
         });
       }
   }
   return gone;
+}
+
+function howGone(endpoint: Endpoint | undefined): GoneAddress["how"] {
+  if (endpoint === undefined) return "ended";
+  return endpoint.shutsDown === true ? "stopping" : "down";
 }
 
 function liveEndpoints({ networks }: NodeNetworks, networkId: string): Endpoint[] {

@@ -4,11 +4,10 @@ import type { NodeId } from "../../../../../../shared/model/ids.js";
 import {
   describeNodeState,
   hasNetworkFault,
-  isDown,
+  isShutDown,
   type Node,
   nodeAvailability,
   nodeHostname,
-  SHUTS_DOWN,
 } from "../../../../../../shared/model/node.js";
 import { majorityOf } from "../../../../../../shared/model/quorum.js";
 import type { Volume } from "../../../../../../shared/records/volume.js";
@@ -104,8 +103,7 @@ export function standbyRefusal(
 
 /** Whether a user has taken the node out of service, so that it will probably be back soon. */
 export function isInMaintenance(view: StoreView, node: Node): boolean {
-  const shutsDown = isDown(node) && node.status.message === SHUTS_DOWN;
-  return shutsDown || nodeAvailability(node) !== "active" || isBeingDrained(view, node);
+  return isShutDown(node) || nodeAvailability(node) !== "active" || isBeingDrained(view, node);
 }
 
 /** The nodes of a drain stay active until their volumes have moved. */
