@@ -6,23 +6,14 @@
  * A service without such tasks uses those that wait for a hold on their volumes. They may start
  * while there is no manager to announce them.
  */
-import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { boundPorts, isRequestedBy } from "../../../../shared/model/bound-ports.js";
-import {
-  isCanary,
-  selectsCanaryRequests,
-  wantedRevisions,
-} from "../../../../shared/model/canary.js";
+import { isCanary, wantedRevisions } from "../../../../shared/model/canary.js";
 import type { NetworkId, NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { localPorts } from "../../../../shared/model/local-ports.js";
 import { stackOfTask } from "../../../../shared/model/lookup-order.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
 import {
   isIngress,
-  isRemoved,
-  type Network,
   type NetworkAddresses,
   overlayTargets,
 } from "../../../../shared/model/network.js";
@@ -53,6 +44,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { lookupRankOn } from "./lookup-ranks.js";
 import { type PrimaryRouting, primaryRouting, withAlias, withRole } from "./primary-endpoints.js";
 import { routedTasks } from "./routed-tasks.js";
+import { backendsOf, portsOf } from "./service-backends.js";
 
 export interface ServiceEndpoints {
   readonly networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>;
@@ -323,60 +315,6 @@ export function aliasesOn(
   const attachments = wantedTemplates(view, serviceId).flatMap(({ Networks = [] }) => Networks);
   const own = attachments.filter(({ Target: target }) => target === networkId);
   return [...new Set(own.flatMap(({ Aliases: aliases = [] }) => aliases))];
-}
-
-/** Canaries for which routers choose requests get none from virtual IPs and published ports. */
-function backendsOf(
-  view: StoreView,
-  service: Service,
-  endpoints: readonly Endpoint[],
-): readonly Endpoint[] {
-  const serving = endpoints.filter(({ state }) => state === "serving");
-  if (!selectsCanaryRequests(service)) return serving;
-  return serving.filter(({ taskId }) => !isCanary(service, view.task(taskId) ?? { revision: 0 }));
-}
-
-function portsOf(
-  view: StoreView,
-  serviceId: ServiceId,
-  networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>,
-  primary: PrimaryRouting | undefined,
-): readonly IngressPort[] {
-  const service = view.service(serviceId);
-  const published = (service?.endpoint?.ports ?? []).filter(isInMesh);
-  if (service === undefined || published.length === 0) return [];
-  const local = localPorts(service.frame.Labels);
-  const share = [...networks].find(([id]) => isActiveIngress(view.network(id)))?.[1];
-  const { endpoints = [] } = share ?? {};
-  const targets =
-    primary?.alias.kind === "own"
-      ? endpoints.filter(({ taskId }) => primary.targets.has(taskId))
-      : backendsOf(view, service, endpoints);
-  const backends = targets.flatMap(({ nodeId, addresses }) =>
-    addresses.map((address) => ({ address, nodeId })),
-  );
-  const bound = boundPorts(service.frame);
-  return published.filter(isRequestedBy(service.frame)).map((port) => {
-    const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
-    const isLocal = local.has({ published: publishedPort, protocol });
-    const hostAddresses = bound(port);
-    return {
-      protocol,
-      publishedPort,
-      targetPort: port.TargetPort ?? 0,
-      spread: isLocal ? "local" : "cluster",
-      backends,
-      ...(hostAddresses && { hostAddresses }),
-    };
-  });
-}
-
-function isActiveIngress(network: Network | undefined): boolean {
-  return network !== undefined && isIngress(network) && !isRemoved(network);
-}
-
-function isInMesh({ PublishMode, PublishedPort = 0 }: EndpointPortConfig): boolean {
-  return PublishMode !== "host" && PublishedPort > 0;
 }
 
 /**
