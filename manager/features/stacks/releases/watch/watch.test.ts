@@ -257,6 +257,33 @@ describe("the baseline", () => {
     expect(shop.watch.State).toBe("succeeded");
   });
 
+  test.each([
+    ["has not the errors of an outage that is over", 1, "failed"],
+    ["has the errors of outages that keep returning", 3, "succeeded"],
+  ])("%s", async (_, outages, state) => {
+    const shop = await WatchWorld.start();
+    for (let count = 0; count < outages; count++) {
+      await outage(shop, "wait 20s");
+      await shop.run("wait 30s");
+    }
+    await shop.deploy("update web image=v2 watch=1m");
+    shop.visit("web.test", 35);
+    await shop.run("wait 62s");
+    expect(shop.watch.State).toBe(state);
+  });
+
+  test("loses the errors of an outage that ends after the deployment has begun", async () => {
+    const shop = await WatchWorld.start();
+    shop.visit("web.test", 100);
+    await shop.run("wait 20s");
+    await shop.deploy("update web image=v2 watch=2m");
+    await outage(shop, "wait 20s");
+    await shop.run("wait 15s");
+    shop.visit("web.test", 35);
+    await shop.run("wait 2m");
+    expect(shop.watch.State).toBe("failed");
+  });
+
   test("of two requests does not excuse the release that follows a repair within its watch", async () => {
     const shop = await WatchWorld.start();
     await shop.run("wait 10s");

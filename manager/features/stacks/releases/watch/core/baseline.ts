@@ -29,6 +29,8 @@ import { hasFailedVersion } from "./watched-services.js";
 const LATEST_MS = 15 * SECOND_MS;
 /** A route with a lower percentage of errors is not stored, because that is well within the verdict's margin. */
 const STORED_FROM_PERCENT = 0.5;
+/** An outage is a time in which more than this percentage of the requests fails. */
+export const OUTAGE_PERCENT = 50;
 
 export function baselineOf(view: StoreView, stack: string, address: string): Counts {
   return storedRoutes(view, stack).find((route) => route.address === address) ?? NO_COUNTS;
@@ -60,6 +62,17 @@ export function planBaseline(
 ): BaselineFacts["routes"] {
   const endedAt = releasesOf(view, stack).at(-1)?.EndedAt;
   const fromMs = endedAt === undefined ? 0 : Date.parse(endedAt);
+  return routesWithErrors(view, stack, traffic, fromMs).filter(
+    ({ address }) => !hasRecoveredFromOutage(countsBetween(traffic, address, fromMs)),
+  );
+}
+
+function routesWithErrors(
+  view: StoreView,
+  stack: string,
+  traffic: CountedTraffic,
+  fromMs: number,
+): BaselineFacts["routes"] {
   if (isBeingCompared(view, stack, traffic.atMs))
     return storedRoutes(view, stack).filter(
       (stored) => !isRefuted(stored, presentCounts(traffic, stored.address, fromMs)),
@@ -73,6 +86,15 @@ export function planBaseline(
       return { address, requests, errors };
     })
     .filter((route) => errorPercentage(route) >= STORED_FROM_PERCENT);
+}
+
+/** Whether all errors belong to one outage, and that is over. As a baseline, they would excuse a bad release. */
+function hasRecoveredFromOutage(periods: readonly Counts[]): boolean {
+  const first = periods.findIndex(({ errors }) => errors > 0);
+  const end = periods.findLastIndex(({ errors }) => errors > 0) + 1;
+  const during = periods.slice(first, end).reduce(addCounts, NO_COUNTS);
+  const after = periods.slice(end).reduce(addCounts, NO_COUNTS);
+  return isClearlyAbove(during, OUTAGE_PERCENT) && after.requests >= REQUESTS_MIN;
 }
 
 /** Whether a release is being compared with the baseline. The baseline then stays, or the release's errors would become their own baseline. */

@@ -16,13 +16,11 @@ import {
   type CountedTraffic,
   countsBetween,
 } from "../../../../routes/traffic/core/counted-periods.js";
-import { baselineOf } from "./baseline.js";
+import { baselineOf, OUTAGE_PERCENT } from "./baseline.js";
 import { isScaledToZero } from "./watched-services.js";
 
 /** Errors must last for this many periods, because a harmless burst of up to 10 s can span three. */
 const FAILING_PERIODS_MIN = 4;
-/** An outage is a time in which more than this percentage of the requests fails. */
-const OUTAGE_PERCENT = 50;
 /** An outage belongs to a release if it begins this soon after the new tasks are ready. Routers report once a second. */
 const OUTAGE_BEGINS_WITHIN_MS = 3 * SECOND_MS;
 /** The time is long enough for the leader to notice a lost host, and leaves the undo a few seconds of its 15 s. */
