@@ -94,7 +94,7 @@ export interface Endpoint {
   readonly state: "serving" | "silent";
   /** Set if the task's node is down. Connections to the task are then reset. */
   readonly node?: "down";
-  /** Set beside `node` if the host shuts down in order, so that the task may still run. Absent up to release 0.5.0. */
+  /** Set beside `node` if the host shuts down gracefully, so that the task may still run. Absent up to release 0.5.0. */
   readonly shutsDown?: true;
   /**
    * Set for containers that users attached; `taskId` is then the attachment's id. Absent for tasks.

@@ -171,7 +171,7 @@ export const UNCONFIRMED = "not connected since the cluster was restored";
 export const HAS_LEFT = "the node left the cluster";
 export const SHUTS_DOWN = "the host shuts down";
 
-/** Whether the node is down because it has reported an orderly shutdown of its host. */
+/** Whether the node is down because it has reported a graceful shutdown of its host. */
 export function isShutDown(node: Node | undefined): boolean {
   return isDown(node) && node?.status.message === SHUTS_DOWN;
 }

@@ -27,7 +27,7 @@ const NETWORK_RULES: ObjectRules = {
       attached: flag("kind", "attachment", undefined),
       standby: flag("role", "standby", undefined),
       lost: flag("node", "down", undefined),
-      stopping: flag("shutsDown", true, undefined),
+      shutsDown: flag("shutsDown", true, undefined),
     },
   },
   "skep.dispatcher.v1.RoutedTask": { fields: { canary: flag("pool", "canary", "main") } },
@@ -79,7 +79,7 @@ function nodeNetworksFromMessage(message: WireObject): NodeNetworks {
   return { underlay: { address: underlayAddress, port: underlayPort }, ...rest };
 }
 
-/** A field that says yes or no, as a property with a word for either. */
+/** A field that says yes or no, as a property with a value for either. */
 function flag(property: string, yes: string | true, no: string | undefined): FieldRule {
   return { property, read: (value) => (value === true ? yes : no), write: (word) => word === yes };
 }

@@ -135,6 +135,7 @@ const networks: NodeNetworks = {
           nodeId: "node1" as NodeId,
           mac: "02:42:0a:f0:00:04",
           addresses: ["10.240.0.4"],
+          shutsDown: true,
           names: ["web.1.task1"],
           lookupRank: 1,
           state: "serving",

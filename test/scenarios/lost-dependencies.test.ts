@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import { ReleasedProject } from "../setup/released-project.js";
 
 let shop: ReleasedProject;
@@ -21,8 +21,8 @@ const file = (image: string, replicas = 1): string => `services:
 `;
 
 async function disconnectQueue(): Promise<string> {
-  const [task] = await shop.swarm.tasks("myshop_queue");
-  const host = shop.state.node(task!.NodeID as NodeId)!.description!.Hostname!;
+  const [task] = shop.state.tasksOfService(shop.state.serviceByName("myshop_queue")!.id);
+  const host = shop.state.node(task!.nodeId!)!.description!.Hostname!;
   await shop.swarm.report(host, {}, "disconnected");
   await shop.swarm.clock.advance(5 * SECOND_MS);
   return host;
@@ -102,5 +102,18 @@ test("a host that is back does not explain for long why a dependency is not read
     clock.after(12 * SECOND_MS, () => void shop.swarm.report(host, {}, "ready"));
   }
   await shop.deploy(hanging, "--timeout 3m --rollback=false");
+  expect(await shop.image()).toBe("app:2");
+});
+
+test("a scheduled dependency, which serves nobody, holds no service back", async () => {
+  const scheduled = (image: string): string => `services:
+  queue: { image: app:1, x-schedule: "0 0 29 2 *" }
+  web: { image: "${image}", depends_on: [queue] }
+`;
+  await shop.deployed(scheduled("app:1"));
+  await shop.output("service run --detach myshop_queue");
+  await shop.swarm.clock.advance(5 * SECOND_MS);
+  await disconnectQueue();
+  await shop.deployed(scheduled("app:2"), "--timeout 20s");
   expect(await shop.image()).toBe("app:2");
 });

@@ -180,7 +180,7 @@ function toPlacedTask(
     });
     const node = view.node(task.nodeId);
     if (isShutDown(node)) return { ...nameless(), node: "down", shutsDown: true };
-    if (node?.status.state === "down") return { ...nameless(), node: "down" };
+    if (isDown(node)) return { ...nameless(), node: "down" };
     const state = serves(task) ? "serving" : "silent";
     const keepsNames = task.status.notReady !== undefined && shouldRun(task.desired);
     if (state === "silent" && !keepsNames) {

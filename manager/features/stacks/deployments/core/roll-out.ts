@@ -37,7 +37,7 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   if (hostLosses !== undefined) return { kind: "change", state: { hostLosses } };
   const due = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
   const heldBack = heldBackServices(input, due.next);
-  const step = without(input, due, heldBack);
+  const step = withoutHeldBack(input, due, heldBack);
   const begun = planNext(input, step.next);
   if (begun !== undefined) return begun;
   const rows = rowsOf(input, step.rows);
@@ -56,7 +56,7 @@ export function planRollout(input: StageInput, services: readonly StagedService[
 }
 
 /** Takes these services out of the step, and lets their rows say why they wait. */
-function without(
+function withoutHeldBack(
   { operation }: StageInput,
   step: RolloutStep<StagedService>,
   heldBack: ReadonlyMap<string, LostDependency>,

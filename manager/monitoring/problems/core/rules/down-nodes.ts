@@ -3,10 +3,10 @@ import { MINUTE_MS } from "../../../../../shared/core/time.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
 import {
   HAS_LEFT,
+  isShutDown,
   type Node,
   nodeAvailability,
   nodeHostname,
-  SHUTS_DOWN,
 } from "../../../../../shared/model/node.js";
 import { majorityOf } from "../../../../../shared/model/quorum.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -74,7 +74,7 @@ export function downNodeKeys(view: StoreView, nodes: readonly Node[]): string[] 
 
 function expectedAbsenceMs(node: Node): number {
   if (nodeAvailability(node) === "drain") return MAINTENANCE_MS;
-  return node.status.message === SHUTS_DOWN ? REBOOT_MS : DAMPING_MS;
+  return isShutDown(node) ? REBOOT_MS : DAMPING_MS;
 }
 
 function describeLocked(node: Node): Pick<Finding, "cause" | "remedy"> {
