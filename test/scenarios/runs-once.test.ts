@@ -115,6 +115,19 @@ describe("a service runs once", () => {
     expect(isStackRunning(shop.state, "myshop")).toBe(true);
   });
 
+  test("on another host, after its first host has been silent since the deployment", async () => {
+    const { clock, hosts } = shop.swarm;
+    await shop.deployed(file("", { init: "server" }), "--detach");
+    await clock.advance(1_000);
+    const host = hostOf("init");
+    await shop.swarm.report(host, {}, "disconnected");
+    expect(await statesLater()).toEqual(["running"]);
+    await shop.swarm.report(host, {}, "down");
+    await clock.advance(1_000);
+    await hosts.end(tasksOf("init").at(-1)!.id, 0);
+    expect(await statesLater()).toEqual(["running", "complete"]);
+  });
+
   test("with --detach", async () => {
     await shop.deployed(file(), "--detach");
     expect(await statesLater()).toEqual(["complete"]);

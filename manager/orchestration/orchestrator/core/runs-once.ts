@@ -118,12 +118,17 @@ function planVerdict(
   const monitorMs = (frame.UpdateConfig?.Monitor ?? 0) / NS_PER_MS || DEFAULT_MONITOR_MS;
   const isDeploying =
     findRecord(view, "deployment", frame.Labels?.[STACK_LABEL] ?? "") !== undefined;
+  // The last report of an absent host does not show that its task still runs.
   const ages = tasks
-    .filter(isReady)
+    .filter((task) => isReady(task) && isNodeReady(view, task))
     .map(({ id, updatedAtMs }) => [id, atMs - updatedAtMs] as const);
   if (!isDeploying && ages.some(([, ageMs]) => ageMs >= monitorMs))
     return store({ outlastedMs: Object.fromEntries(ages) });
   return { actions: [], wakeInMs: POLL_MS };
+}
+
+function isNodeReady(view: StoreView, { nodeId }: Task): boolean {
+  return nodeId !== undefined && view.node(nodeId)?.status.state === "ready";
 }
 
 /** Whether the service is a server for good, because no late report can change the verdict. */
