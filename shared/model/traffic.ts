@@ -43,6 +43,10 @@ export const NO_TRAFFIC: Traffic = {
 
 export const NO_COUNTS: Counts = { requests: 0, errors: 0 };
 
+export function sumOf(counts: readonly Counts[]): Counts {
+  return counts.reduce(addCounts, NO_COUNTS);
+}
+
 export function addCounts(sum: Counts, more: Counts): Counts {
   const requests = sum.requests + more.requests;
   const errors = sum.errors + more.errors;

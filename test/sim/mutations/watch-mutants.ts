@@ -54,8 +54,8 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch has no baseline after an election",
     file: "manager/features/stacks/releases/watch/core/baseline.ts",
-    find: "return storedRoutes(view, stack).filter(",
-    replace: "return (traffic.periods.length < 2 ? [] : storedRoutes(view, stack)).filter(",
+    find: "return storedRoutes(view, stack)\n",
+    replace: "return (traffic.periods.length < 2 ? [] : storedRoutes(view, stack))\n",
     caughtBy: "manager/features/stacks/releases/watch/watch.test.ts",
   },
   {

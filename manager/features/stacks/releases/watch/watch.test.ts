@@ -272,6 +272,23 @@ describe("the baseline", () => {
     expect(shop.watch.State).toBe(state);
   });
 
+  test.each([
+    [5, "succeeded"],
+    [25, "failed"],
+  ])("keeps the usual errors around an outage: %i percent has %s", async (percentage, state) => {
+    const shop = await WatchWorld.start();
+    shop.visit("web.test", 5);
+    await shop.run("wait 30s");
+    shop.visit("web.test", 100);
+    await shop.run("wait 30s");
+    shop.visit("web.test", 5);
+    await shop.run("wait 30s");
+    await shop.deploy("update web image=v2 watch=1m");
+    shop.visit("web.test", percentage);
+    await shop.run("wait 62s");
+    expect(shop.watch.State).toBe(state);
+  });
+
   test("loses the errors of an outage that ends after the deployment has begun", async () => {
     const shop = await WatchWorld.start();
     shop.visit("web.test", 100);

@@ -6,7 +6,7 @@ import { SECOND_MS } from "../../../../../../shared/core/time.js";
 import { hasEndedLongAgo } from "../../../../../../shared/model/release.js";
 import { routeAddress, routesOf } from "../../../../../../shared/model/route.js";
 import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
-import { addCounts, type Counts, NO_COUNTS } from "../../../../../../shared/model/traffic.js";
+import { type Counts, NO_COUNTS, sumOf } from "../../../../../../shared/model/traffic.js";
 import type { BaselineFacts } from "../../../../../../shared/records/watch.js";
 import { runningRetry, runningWatch } from "../../../../../leader/operations/core/read-watches.js";
 import {
@@ -23,14 +23,15 @@ import {
   type CountedTraffic,
   countsBetween,
 } from "../../../../routes/traffic/core/counted-periods.js";
+import { countsAroundOutage } from "./past-outage.js";
 import { hasFailedVersion } from "./watched-services.js";
 
 /** The latest errors are also counted by themselves, because errors that began just before a deployment are few in the total. */
 const LATEST_MS = 15 * SECOND_MS;
 /** A route with a lower percentage of errors is not stored, because that is well within the verdict's margin. */
 const STORED_FROM_PERCENT = 0.5;
-/** An outage is a time in which more than this percentage of the requests fails. */
-export const OUTAGE_PERCENT = 50;
+
+type StoredRoute = BaselineFacts["routes"][number];
 
 export function baselineOf(view: StoreView, stack: string, address: string): Counts {
   return storedRoutes(view, stack).find((route) => route.address === address) ?? NO_COUNTS;
@@ -62,21 +63,10 @@ export function planBaseline(
 ): BaselineFacts["routes"] {
   const endedAt = releasesOf(view, stack).at(-1)?.EndedAt;
   const fromMs = endedAt === undefined ? 0 : Date.parse(endedAt);
-  return routesWithErrors(view, stack, traffic, fromMs).filter(
-    ({ address }) => !hasRecoveredFromOutage(countsBetween(traffic, address, fromMs)),
-  );
-}
-
-function routesWithErrors(
-  view: StoreView,
-  stack: string,
-  traffic: CountedTraffic,
-  fromMs: number,
-): BaselineFacts["routes"] {
   if (isBeingCompared(view, stack, traffic.atMs))
-    return storedRoutes(view, stack).filter(
-      (stored) => !isRefuted(stored, presentCounts(traffic, stored.address, fromMs)),
-    );
+    return storedRoutes(view, stack)
+      .filter((stored) => !isRefuted(stored, presentCounts(traffic, stored.address, fromMs)))
+      .map((stored) => withoutOutage(stored, countsBetween(traffic, stored.address, fromMs)));
   return servicesOf(view, stack)
     .flatMap(({ frame }) => routesOf(frame).map(routeAddress))
     .map((address) => {
@@ -86,15 +76,6 @@ function routesWithErrors(
       return { address, requests, errors };
     })
     .filter((route) => errorPercentage(route) >= STORED_FROM_PERCENT);
-}
-
-/** Whether all errors belong to one outage, and that is over. As a baseline, they would excuse a bad release. */
-function hasRecoveredFromOutage(periods: readonly Counts[]): boolean {
-  const first = periods.findIndex(({ errors }) => errors > 0);
-  const end = periods.findLastIndex(({ errors }) => errors > 0) + 1;
-  const during = periods.slice(first, end).reduce(addCounts, NO_COUNTS);
-  const after = periods.slice(end).reduce(addCounts, NO_COUNTS);
-  return isClearlyAbove(during, OUTAGE_PERCENT) && after.requests >= REQUESTS_MIN;
 }
 
 /** Whether a release is being compared with the baseline. The baseline then stays, or the release's errors would become their own baseline. */
@@ -121,9 +102,17 @@ function isRefuted(stored: Counts, counted: Counts): boolean {
   );
 }
 
+/** An outage may end only after the deployment has begun. The baseline can then fall, but it never rises. */
+function withoutOutage(stored: StoredRoute, periods: readonly Counts[]): StoredRoute {
+  const usual = countsAroundOutage(periods);
+  if (usual === undefined || errorInterval(usual).upper >= errorPercentage(stored)) return stored;
+  return { address: stored.address, requests: usual.requests, errors: usual.errors };
+}
+
 function presentCounts(traffic: CountedTraffic, address: string, fromMs: number): Counts {
-  const since = (sinceMs: number): Counts =>
-    countsBetween(traffic, address, sinceMs).reduce(addCounts, NO_COUNTS);
+  const usual = countsAroundOutage(countsBetween(traffic, address, fromMs));
+  if (usual !== undefined) return usual;
+  const since = (sinceMs: number): Counts => sumOf(countsBetween(traffic, address, sinceMs));
   const whole = since(fromMs);
   const latest = since(Math.max(fromMs, traffic.atMs - LATEST_MS));
   return isClearlyAbove(latest, errorPercentage(whole)) ? latest : whole;

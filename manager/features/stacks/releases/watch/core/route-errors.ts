@@ -3,7 +3,7 @@ import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { routeAddress, routesOf } from "../../../../../../shared/model/route.js";
 import type { Service } from "../../../../../../shared/model/service.js";
 import { stackOf } from "../../../../../../shared/model/stack.js";
-import { addCounts, type Counts, NO_COUNTS } from "../../../../../../shared/model/traffic.js";
+import { type Counts, NO_COUNTS, sumOf } from "../../../../../../shared/model/traffic.js";
 import {
   errorPercentage,
   isClearlyAbove,
@@ -16,7 +16,8 @@ import {
   type CountedTraffic,
   countsBetween,
 } from "../../../../routes/traffic/core/counted-periods.js";
-import { baselineOf, OUTAGE_PERCENT } from "./baseline.js";
+import { baselineOf } from "./baseline.js";
+import { OUTAGE_PERCENT } from "./past-outage.js";
 import { isScaledToZero } from "./watched-services.js";
 
 /** Errors must last for this many periods, because a harmless burst of up to 10 s can span three. */
@@ -137,8 +138,4 @@ function countsBySecond(
   toMs?: number,
 ): Counts[] {
   return countsBetween({ ...input, periods: input.seconds }, address, fromMs, toMs);
-}
-
-function sumOf(periods: readonly Counts[]): Counts {
-  return periods.reduce(addCounts, NO_COUNTS);
 }
