@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { routeOwners } from "../../../manager/features/routes/core/claimed-routes.js";
 import { findUndoneReleases } from "../../../manager/features/stacks/monitoring/core/undone-releases.js";
+import { findOperation } from "../../../manager/leader/operations/core/read-operations.js";
 import { requestCancellation } from "../../../manager/leader/operations/operation-records.js";
 import { isServing as isServingTask } from "../../../manager/networks/state/core/service-endpoints.js";
 import { releasesOf } from "../../../manager/store/records/core/read-releases.js";
@@ -362,4 +363,21 @@ test("a cancellation takes a route back from a service that no router has tried"
   void switched.then(() => consensus.update((tx) => requestCancellation(tx, id)));
   expect(await resultOf(id)).toBe("cancelled");
   expect(owner()).toBe("shop_web");
+});
+
+test("a moved route is not blamed if its database's host is lost just before it is tried", async () => {
+  const { store } = world.cluster;
+  const host = await hostOfTask(DATABASE, 1);
+  const id = world.clients.deploy({ ...SECOND_VERSION, webName: "site" });
+  let stageOfSwitch: number | undefined;
+  let powerOn: (() => void) | undefined;
+  store.watch(() => {
+    const { stage = 0 } = findOperation(store.committed, id)?.deployment ?? {};
+    if (routeOwners(store.committed, STACK).get(ADDRESS) === "shop_site") stageOfSwitch ??= stage;
+    if (stage > (stageOfSwitch ?? Infinity)) powerOn ??= cutPower(host);
+  });
+  await world.until(() => powerOn !== undefined);
+  await world.advance(20_000);
+  powerOn!();
+  expect(await resultOf(id)).toBe("succeeded");
 });

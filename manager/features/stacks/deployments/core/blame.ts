@@ -35,7 +35,7 @@ import {
 } from "./lost-hosts.js";
 import type { StagedService } from "./stage.js";
 
-/** A task can crash before the leader knows that its database's host is lost, or that the engine there has stopped. */
+/** A task or a route can fail before the leader knows that its database's host is lost, or that the engine there has stopped. */
 const NOTICED_WITHIN_MS = 4 * SECOND_MS;
 
 interface Excuse {
@@ -76,12 +76,14 @@ export function planRouteFailure(
   routed: readonly string[],
 ): DeploymentStep {
   const failure = { message: lines.join("\n"), services: [] };
-  const needed = presentServices(input, routed).flatMap((service) => [
-    service,
-    ...dependenciesOf(input, serviceName(service.frame)),
-  ]);
+  const dependencies = routed.flatMap((name) => dependenciesOf(input, name));
+  const needed = [...presentServices(input, routed), ...dependencies];
   const excuse = lostDependency(input, needed, Date.parse(input.operation.StartedAt));
-  return planExcused(input, failure, excuse === undefined ? [] : [excuse]);
+  if (excuse !== undefined) return planExcused(input, failure, [excuse]);
+  if (dependencies.length === 0) return failWith(failure);
+  return (
+    waitAtMost(input, "for the cause of a failing route", NOTICED_WITHIN_MS) ?? failWith(failure)
+  );
 }
 
 function planExcused(
