@@ -1,7 +1,7 @@
 /** Decides from the routers' counts whether canaries answer with too many errors. */
 import { canarySettings } from "../../../../shared/model/canary.js";
 import type { Service } from "../../../../shared/model/service.js";
-import { addCounts, type Counts, NO_COUNTS } from "../../../../shared/model/traffic.js";
+import { type Counts, sumOf } from "../../../../shared/model/traffic.js";
 import { NO_REQUESTS, type ServiceTraffic } from "./sum-traffic.js";
 import {
   errorPercentage,
@@ -69,7 +69,7 @@ function limitsOf({ frame, update }: JudgedService, traffic: ServiceTraffic): Li
   const stable = [...traffic]
     .filter(([revision]) => revision < (update?.canaryFrom ?? 0))
     .map(([, counts]) => counts);
-  const whole = limitAfter(stable.reduce(addCounts, NO_COUNTS));
-  const recent = limitAfter(stable.map((counts) => counts.recent).reduce(addCounts, NO_COUNTS));
+  const whole = limitAfter(sumOf(stable));
+  const recent = limitAfter(sumOf(stable.map((counts) => counts.recent)));
   return { whole, recent: Math.max(whole, recent), counted: withoutWorstClient };
 }

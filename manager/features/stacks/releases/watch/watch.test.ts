@@ -246,11 +246,14 @@ describe("the baseline", () => {
     },
   );
 
-  test("has the errors that began just before the deployment", async () => {
+  test.each([
+    [80, "wait 0s"],
+    [40, "wait 20s"],
+  ])("has %i percent that began just before the deployment", async (percentage, earlierOutage) => {
     const shop = await WatchWorld.start();
-    shop.visit("web.test", 0);
+    await outage(shop, earlierOutage);
     await shop.run("wait 2m");
-    shop.visit("web.test", 80);
+    shop.visit("web.test", percentage);
     await shop.run("wait 20s");
     await shop.deploy("update web image=v2 watch=1m");
     await shop.run("wait 62s");

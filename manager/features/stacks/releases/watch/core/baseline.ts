@@ -23,7 +23,7 @@ import {
   type CountedTraffic,
   countsBetween,
 } from "../../../../routes/traffic/core/counted-periods.js";
-import { countsAroundOutage } from "./past-outage.js";
+import { periodsOfPastOutage } from "./past-outage.js";
 import { hasFailedVersion } from "./watched-services.js";
 
 /** The latest errors are also counted by themselves, because errors that began just before a deployment are few in the total. */
@@ -66,7 +66,7 @@ export function planBaseline(
   if (isBeingCompared(view, stack, traffic.atMs))
     return storedRoutes(view, stack)
       .filter((stored) => !isRefuted(stored, presentCounts(traffic, stored.address, fromMs)))
-      .map((stored) => withoutOutage(stored, countsBetween(traffic, stored.address, fromMs)));
+      .map((stored) => withoutOutage(stored, traffic, fromMs));
   return servicesOf(view, stack)
     .flatMap(({ frame }) => routesOf(frame).map(routeAddress))
     .map((address) => {
@@ -103,16 +103,18 @@ function isRefuted(stored: Counts, counted: Counts): boolean {
 }
 
 /** An outage may end only after the deployment has begun. The baseline can then fall, but it never rises. */
-function withoutOutage(stored: StoredRoute, periods: readonly Counts[]): StoredRoute {
-  const usual = countsAroundOutage(periods);
-  if (usual === undefined || errorInterval(usual).upper >= errorPercentage(stored)) return stored;
-  return { address: stored.address, requests: usual.requests, errors: usual.errors };
+function withoutOutage(stored: StoredRoute, traffic: CountedTraffic, fromMs: number): StoredRoute {
+  const { address } = stored;
+  if (periodsOfPastOutage(countsBetween(traffic, address, fromMs)).length === 0) return stored;
+  const { errors, requests } = presentCounts(traffic, address, fromMs);
+  const isLower = errorInterval({ errors, requests }).upper < errorPercentage(stored);
+  return isLower ? { address, requests, errors } : stored;
 }
 
 function presentCounts(traffic: CountedTraffic, address: string, fromMs: number): Counts {
-  const usual = countsAroundOutage(countsBetween(traffic, address, fromMs));
-  if (usual !== undefined) return usual;
-  const since = (sinceMs: number): Counts => sumOf(countsBetween(traffic, address, sinceMs));
+  const outage = periodsOfPastOutage(countsBetween(traffic, address, fromMs));
+  const since = (sinceMs: number): Counts =>
+    sumOf(countsBetween(traffic, address, sinceMs).filter((period) => !outage.includes(period)));
   const whole = since(fromMs);
   const latest = since(Math.max(fromMs, traffic.atMs - LATEST_MS));
   return isClearlyAbove(latest, errorPercentage(whole)) ? latest : whole;

@@ -1,5 +1,5 @@
-/** Finds the requests before and after an outage that is over. In a baseline, its errors would excuse a bad release. */
-import { addCounts, type Counts, sumOf } from "../../../../../../shared/model/traffic.js";
+/** Finds an outage that is over. In a baseline, its errors would excuse a bad release. */
+import { type Counts, sumOf } from "../../../../../../shared/model/traffic.js";
 import {
   errorPercentage,
   isClearlyAbove,
@@ -17,18 +17,17 @@ interface Range {
 
 /**
  * Outages that keep returning are usual for the route, and would undo a good release if they were left out.
- * @returns undefined unless the periods have exactly one outage, and enough requests have followed it
+ * @returns no periods unless there is exactly one outage, and enough requests have followed it
  */
-export function countsAroundOutage(all: readonly Counts[]): Counts | undefined {
+export function periodsOfPastOutage(all: readonly Counts[]): Counts[] {
   const periods = all.filter(({ requests }) => requests > 0);
   const [outage, ...others] = failingRanges(periods).filter(({ from, to }) =>
     isClearlyAbove(sumOf(periods.slice(from, to)), OUTAGE_PERCENT),
   );
-  if (outage === undefined || others.length > 0) return undefined;
+  if (outage === undefined || others.length > 0) return [];
   // The period on either side may have a part of the outage.
-  const before = sumOf(periods.slice(0, Math.max(0, outage.from - 1)));
-  const after = sumOf(periods.slice(outage.to + 1));
-  return after.requests >= REQUESTS_MIN ? addCounts(before, after) : undefined;
+  const [from, to] = [Math.max(0, outage.from - 1), outage.to + 1];
+  return sumOf(periods.slice(to)).requests >= REQUESTS_MIN ? periods.slice(from, to) : [];
 }
 
 /** Lists the ranges in which most requests of each period have failed. */
