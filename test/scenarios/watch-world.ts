@@ -181,3 +181,10 @@ export class WatchWorld {
     this.world.clock.after(PERIOD_MS, () => this.#count());
   }
 }
+
+/** Every request to web fails during the commands. */
+export async function outage(shop: WatchWorld, ...commands: readonly string[]): Promise<void> {
+  shop.visit("web.test", 100);
+  await shop.run(...commands);
+  shop.visit("web.test", 0);
+}

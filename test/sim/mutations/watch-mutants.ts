@@ -56,14 +56,14 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     file: "manager/features/stacks/releases/watch/core/baseline.ts",
     find: "return storedRoutes(view, stack)\n",
     replace: "return (traffic.periods.length < 2 ? [] : storedRoutes(view, stack))\n",
-    caughtBy: "manager/features/stacks/releases/watch/watch.test.ts",
+    caughtBy: "manager/features/stacks/releases/watch/baseline.test.ts",
   },
   {
     name: "the watch compares a release with itself",
     file: "manager/features/stacks/releases/watch/core/baseline.ts",
     find: "if (isBeingCompared(view, stack, traffic.atMs))",
     replace: "if (false)",
-    caughtBy: "manager/features/stacks/releases/watch/watch.test.ts",
+    caughtBy: "manager/features/stacks/releases/watch/baseline.test.ts",
   },
   {
     name: "the watch fails a release during a deployment",

@@ -2,9 +2,8 @@
 import { describe, expect, test } from "vitest";
 
 import { report } from "../../../../../test/scenarios/stopped-volume.js";
-import { WatchWorld } from "../../../../../test/scenarios/watch-world.js";
+import { outage, WatchWorld } from "../../../../../test/scenarios/watch-world.js";
 import { requestCancellation } from "../../../../leader/operations/operation-records.js";
-import { findRecord } from "../../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { removeHistory } from "../deployments.js";
 
@@ -14,13 +13,6 @@ async function released(...commands: readonly string[]): Promise<WatchWorld> {
   const shop = await WatchWorld.start();
   await shop.deploy(...commands);
   return shop;
-}
-
-/** Every request to web fails during the commands. */
-async function outage(shop: WatchWorld, ...commands: readonly string[]): Promise<void> {
-  shop.visit("web.test", 100);
-  await shop.run(...commands);
-  shop.visit("web.test", 0);
 }
 
 /** Fills the disk of the host that runs web, or gives it room again. */
@@ -225,111 +217,6 @@ test("a service is judged only for its own time", async () => {
 test("a service whose watch is off begins none", async () => {
   const shop = await released("update web image=v2 watch=off");
   expect(shop.watch.ID).toBe("watch1");
-});
-
-describe("the baseline", () => {
-  test.each([
-    [22, "succeeded"],
-    [60, "failed"],
-  ])(
-    "of 20 percent outlasts elections: a release with %i percent has %s",
-    async (percentage, state) => {
-      const shop = await WatchWorld.start();
-      shop.visit("web.test", 20);
-      await shop.run("wait 1m");
-      await shop.changeLeader();
-      shop.visit("web.test", percentage);
-      await shop.deploy("update web image=v2 watch=1m", "wait 20s");
-      await shop.changeLeader();
-      await shop.run("wait 62s");
-      expect(shop.watch.State).toBe(state);
-    },
-  );
-
-  test.each([
-    [80, "wait 0s"],
-    [40, "wait 20s"],
-  ])("has %i percent that began just before the deployment", async (percentage, earlierOutage) => {
-    const shop = await WatchWorld.start();
-    await outage(shop, earlierOutage);
-    await shop.run("wait 2m");
-    shop.visit("web.test", percentage);
-    await shop.run("wait 20s");
-    await shop.deploy("update web image=v2 watch=1m");
-    await shop.run("wait 62s");
-    expect(shop.watch.State).toBe("succeeded");
-  });
-
-  test.each([
-    ["has not the errors of an outage that is over", 1, "failed"],
-    ["has the errors of outages that keep returning", 3, "succeeded"],
-  ])("%s", async (_, outages, state) => {
-    const shop = await WatchWorld.start();
-    for (let count = 0; count < outages; count++) {
-      await outage(shop, "wait 20s");
-      await shop.run("wait 30s");
-    }
-    await shop.deploy("update web image=v2 watch=1m");
-    shop.visit("web.test", 35);
-    await shop.run("wait 62s");
-    expect(shop.watch.State).toBe(state);
-  });
-
-  test.each([
-    [5, "succeeded"],
-    [25, "failed"],
-  ])("keeps the usual errors around an outage: %i percent has %s", async (percentage, state) => {
-    const shop = await WatchWorld.start();
-    shop.visit("web.test", 5);
-    await shop.run("wait 30s");
-    shop.visit("web.test", 100);
-    await shop.run("wait 30s");
-    shop.visit("web.test", 5);
-    await shop.run("wait 30s");
-    await shop.deploy("update web image=v2 watch=1m");
-    shop.visit("web.test", percentage);
-    await shop.run("wait 62s");
-    expect(shop.watch.State).toBe(state);
-  });
-
-  test("loses the errors of an outage that ends after the deployment has begun", async () => {
-    const shop = await WatchWorld.start();
-    shop.visit("web.test", 100);
-    await shop.run("wait 20s");
-    await shop.deploy("update web image=v2 watch=2m");
-    await outage(shop, "wait 20s");
-    await shop.run("wait 15s");
-    shop.visit("web.test", 35);
-    await shop.run("wait 2m");
-    expect(shop.watch.State).toBe("failed");
-  });
-
-  test("of two requests does not excuse the release that follows a repair within its watch", async () => {
-    const shop = await WatchWorld.start();
-    await shop.run("wait 10s");
-    shop.visitOnce("web.test", { requests: 2, errors: 1 });
-    await shop.run("wait 20s");
-    await shop.deploy("update web image=repaired");
-    shop.visit("web.test", 0);
-    await shop.run("wait 30s");
-    await shop.deploy("update web image=broken");
-    shop.visit("web.test", 90);
-    await shop.run("wait 45s");
-    expect(shop.failures).toMatchObject([{ number: 3, services: ["web"] }]);
-  });
-
-  test("is not written while the errors are steady, and is removed when they end", async () => {
-    const shop = await WatchWorld.start();
-    const stored = () => findRecord(shop.world.view, "release-baseline", "shop");
-    shop.visit("web.test", 20);
-    await shop.run("wait 6m");
-    const { version } = stored()!;
-    await shop.run("wait 5m");
-    expect(stored()?.version).toBe(version);
-    shop.visit("web.test", 0);
-    await shop.run("wait 6m");
-    expect(stored()).toBeUndefined();
-  });
 });
 
 describe("canaries with a time", () => {
