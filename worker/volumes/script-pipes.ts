@@ -7,6 +7,8 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { promisify } from "node:util";
 
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+
 const { O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
 
 export interface Pipes {
@@ -18,8 +20,20 @@ export interface Pipes {
   remove(): Promise<void>;
 }
 
-/** Creates the pipes in a new directory within `parent`. */
+/**
+ * Creates the pipes in a new directory within `parent`.
+ * @throws FailedPreconditionError the host refuses, for example because its disk is full
+ */
 export async function createPipes(parent: string): Promise<Pipes> {
+  try {
+    return await openNewPipes(parent);
+  } catch (cause) {
+    const reason = `cannot create the pipes of a transfer: ${(cause as Error).message}`;
+    throw new FailedPreconditionError(reason, { cause });
+  }
+}
+
+async function openNewPipes(parent: string): Promise<Pipes> {
   await mkdir(parent, { recursive: true, mode: 0o700 });
   const directory = await mkdtemp(join(parent, "pipes-"));
   const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
