@@ -28,7 +28,8 @@ export async function runCalm(site: Site): Promise<void> {
     const problem = (await readProblems(site)).find(
       ({ ID, Recovering }) => Recovering !== true && !treated.has(ID),
     );
-    if (problem === undefined) await sleep(Math.min(ROUND_MS, untilMs - Date.now()));
+    const leftMs = Math.max(0, untilMs - Date.now());
+    if (problem === undefined) await sleep(Math.min(ROUND_MS, leftMs));
     else {
       treated.add(problem.ID);
       await treat(site, problem);
