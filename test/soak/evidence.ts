@@ -32,7 +32,7 @@ export interface HostFault extends Span {
   readonly tasks: "lost" | "shut down" | "restart" | "go on";
   /** It takes only `skepd`, and the routers of its hosts go on. */
   readonly stopsSkepd: boolean;
-  /** When the first of its nodes was down, if the observer has seen that. */
+  /** When the first of its nodes was down, if that was before its end. */
   readonly downMs: number | undefined;
   /** When its end began. An engine that starts first stops its containers, which can take their grace period. */
   readonly endingMs: number;

@@ -46,7 +46,7 @@ function lossTimes(fault: HostFault, evidence: Evidence): number[] {
   }
   const wasTakenOver = takeovers.some(({ atMs }) => atMs > fromMs && atMs < untilMs + STANDBY_MS);
   if (wasTakenOver) {
-    // The observer misses a node that is down only just before the fault ends.
+    // A node can go down just after the fault has ended.
     const fencedMs = downMs ?? untilMs;
     // An engine that starts before the task is fenced stops the task first.
     if (tasks === "restart" && endingMs < fencedMs) return [fencedMs, endingMs];

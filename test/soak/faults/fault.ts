@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { type Absence, type HostFault, type Span, TRAFFIC, withFailover } from "../evidence.js";
 import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS, TAKEOVER_MS } from "../limits.js";
+import { firstDownMs } from "../site/down-times.js";
 import { HOSTS } from "../site/hosts.js";
 import { nameOf, type Role, ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
@@ -71,7 +72,7 @@ export function faultStep(choices: Choices, fault: Fault): Step {
 }
 
 async function inject(site: Site, fault: Fault, host: string, length: Length): Promise<void> {
-  const { evidence, hosts, observer } = site;
+  const { evidence, hosts, lab, observer } = site;
   const absent = fault.absent?.(host) ?? [host];
   const title = fault.title.replace("HOST", host);
   const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
@@ -95,9 +96,11 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
     return [begun, { fromMs: endMs, untilMs: Date.now() }];
   });
   const whole = { fromMs: start.fromMs, untilMs: end.untilMs };
-  const downMs = firstDownMs(site, absent, whole.fromMs);
   await awaitRecovery(site, absent);
   span.untilMs = Date.now();
+  const downMs = await firstDownMs(lab, absent, whole);
+  if (downMs !== undefined)
+    evidence.note("cluster", `the first node of that fault was down at ${clockOf(downMs)}`);
   const { absence: cause = "fault", tasks = fault.keepsContainers ? "go on" : "lost" } = fault;
   for (const name of absent) evidence.absences.push({ ...span, cause, host: name });
   const effects = { tasks, stopsSkepd: fault.stopsSkepd ?? false, downMs, endingMs: end.fromMs };
@@ -127,17 +130,6 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
       `${title} at ${clockOf(whole.fromMs)} for ${secondsOf(lengthMs)}, and its node was down`,
     );
   }
-}
-
-function firstDownMs(
-  { observer }: Site,
-  hosts: readonly string[],
-  sinceMs: number,
-): number | undefined {
-  const times = hosts
-    .map((host) => observer.downMs.get(host) ?? 0)
-    .filter((atMs) => atMs > sinceMs);
-  return times.length === 0 ? undefined : Math.min(...times);
 }
 
 async function lastUntilProblem(site: Site, fault: Fault, host: string): Promise<void> {

@@ -38,8 +38,6 @@ export class Observer {
   lookedMs = 0;
   /** The times in which a host was drained, or lacked a ready member of the database or of its etcd. */
   readonly membersAway: Omit<Absence, "cause">[] = [];
-  /** When each host last went down. */
-  readonly downMs = new Map<string, number>();
   problems: readonly Problem[] = [];
   readonly #managers: Managers;
   readonly #evidence: Evidence;
@@ -85,12 +83,8 @@ export class Observer {
     this.#noteRole("primary", names.get(primary?.NodeID));
     this.#noteRole("uploads", uploads?.Hostname);
     this.#noteNotes(volumes.filter(({ Key }) => Key === NOTES.volumeKey));
-    for (const { ID, Spec, Status, UpdatedAt } of nodes) {
-      const host = names.get(ID) ?? ID;
-      if (Status.State === "down" && !this.#facts.get(host)?.startsWith("down"))
-        this.downMs.set(host, Date.parse(UpdatedAt));
-      this.#noteFact(host, `${Status.State}, ${Spec.Availability ?? ""}`);
-    }
+    for (const { ID, Spec, Status } of nodes)
+      this.#noteFact(names.get(ID) ?? ID, `${Status.State}, ${Spec.Availability ?? ""}`);
     this.wholeHosts = ready
       .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
       .map((id) => names.get(id) ?? id);

@@ -1,0 +1,44 @@
+/** Reads from the cluster's events when a node was down. The observer misses a node that is back before its next look. */
+import { Client } from "../../../cli/daemon/client.js";
+import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { ShownEvent } from "../../../shared/docker-api/events.js";
+import type { Span } from "../evidence.js";
+import { HOSTS } from "./hosts.js";
+
+const ANSWER_MS = 5 * SECOND_MS;
+
+/**
+ * Asks all managers, because one that has restarted may lack older events.
+ * @returns undefined if none of the hosts went down in this time
+ * @throws AggregateError no manager answers
+ */
+export async function firstDownMs(
+  lab: Laboratory,
+  hosts: readonly string[],
+  span: Span,
+): Promise<number | undefined> {
+  const asking = HOSTS.map((host) => readEvents(lab.host(host).skepSocket, span));
+  await Promise.any(asking);
+  const times = (await Promise.allSettled(asking))
+    .flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []))
+    .filter(({ Actor: { Attributes } }) => Attributes["state.new"] === "down")
+    .filter(({ Actor: { Attributes } }) => hosts.includes(Attributes["name"] ?? ""))
+    .map(({ timeNano }) => Math.round(timeNano / NS_PER_MS));
+  return times.length === 0 ? undefined : Math.min(...times);
+}
+
+async function readEvents(socketPath: string, { fromMs, untilMs }: Span): Promise<ShownEvent[]> {
+  const endpoint = { address: socketPath, target: { kind: "unix", socketPath } } as const;
+  const client = new Client({ endpoint, apiVersion: "", signal: AbortSignal.timeout(ANSWER_MS) });
+  const query = {
+    since: (fromMs / SECOND_MS).toFixed(3),
+    until: (untilMs / SECOND_MS).toFixed(3),
+    filters: JSON.stringify({ scope: ["swarm"], type: ["node"] }),
+  };
+  try {
+    return await Array.fromAsync(await client.jsonLines("GET /events", { query }));
+  } finally {
+    client.close();
+  }
+}
