@@ -11,12 +11,22 @@ export async function callSocket<R extends JsonRoute>(
   route: R,
   ...options: RequestArguments<R>
 ): Promise<ResponseOf<R>> {
+  try {
+    return await withClient(socketPath, (client) => client.request(route, ...options));
+  } catch (cause) {
+    throw new DemoFailure(`${route} failed: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** All requests of `use` share one time limit, and the client is closed afterwards. */
+export async function withClient<T>(
+  socketPath: string,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
   const endpoint = { address: socketPath, target: { kind: "unix", socketPath } } as const;
   const client = new Client({ endpoint, apiVersion: "", signal: AbortSignal.timeout(TIMEOUT_MS) });
   try {
-    return await client.request(route, ...options);
-  } catch (cause) {
-    throw new DemoFailure(`${route} failed: ${(cause as Error).message}`, { cause });
+    return await use(client);
   } finally {
     client.close();
   }

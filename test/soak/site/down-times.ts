@@ -1,12 +1,10 @@
 /** Reads from the cluster's events when a node was down. The observer misses a node that is back before its next look. */
-import { Client } from "../../../cli/daemon/client.js";
+import { withClient } from "../../../deploy/demo/recovery/call-socket.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { ShownEvent } from "../../../shared/docker-api/events.js";
 import type { Span } from "../evidence.js";
 import { HOSTS } from "./hosts.js";
-
-const ANSWER_MS = 5 * SECOND_MS;
 
 /**
  * Asks all managers, because one that has restarted may lack older events.
@@ -28,17 +26,13 @@ export async function firstDownMs(
   return times.length === 0 ? undefined : Math.min(...times);
 }
 
-async function readEvents(socketPath: string, { fromMs, untilMs }: Span): Promise<ShownEvent[]> {
-  const endpoint = { address: socketPath, target: { kind: "unix", socketPath } } as const;
-  const client = new Client({ endpoint, apiVersion: "", signal: AbortSignal.timeout(ANSWER_MS) });
+function readEvents(socketPath: string, { fromMs, untilMs }: Span): Promise<ShownEvent[]> {
   const query = {
     since: (fromMs / SECOND_MS).toFixed(3),
     until: (untilMs / SECOND_MS).toFixed(3),
     filters: JSON.stringify({ scope: ["swarm"], type: ["node"] }),
   };
-  try {
-    return await Array.fromAsync(await client.jsonLines("GET /events", { query }));
-  } finally {
-    client.close();
-  }
+  return withClient(socketPath, async (client) =>
+    Array.fromAsync(await client.jsonLines("GET /events", { query })),
+  );
 }
