@@ -113,6 +113,7 @@ function withoutOutage(stored: StoredRoute, traffic: CountedTraffic, fromMs: num
 
 function presentCounts(traffic: CountedTraffic, address: string, fromMs: number): Counts {
   const outage = periodsOfPastOutage(countsBetween(traffic, address, fromMs));
+  // `includes` finds a period because `countsBetween` returns the traffic's own objects, and no copies.
   const since = (sinceMs: number): Counts =>
     sumOf(countsBetween(traffic, address, sinceMs).filter((period) => !outage.includes(period)));
   const whole = since(fromMs);
