@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 
 import { pause } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import type { RenewRequest } from "../../shared/model/standby/renewal.js";
 import { COPY_LEASE } from "../../shared/model/standby/replication.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { silentLogger } from "../../shared/ports/logger.js";
@@ -40,7 +41,10 @@ function drifting(real: Clock, rate: number): Clock {
 class World {
   readonly clock = new ManualClock();
   readonly gates: MemoryGates;
-  readonly revoked = new Set<GrantorName>();
+  /** The operation that has revoked the lease, as far as each grantor knows. */
+  readonly revoked = new Map<GrantorName, string>();
+  /** These no longer know the lease. */
+  readonly refusing = new Set<string>();
   readonly silent = new Set<string>();
   readonly grantors: Record<GrantorName, LeaseGrantor>;
   readonly #own: Clock;
@@ -56,8 +60,14 @@ class World {
   }
 
   newGrantor(name: GrantorName): LeaseGrantor {
-    const holderOf = () => (this.revoked.has(name) ? undefined : PRIMARY);
+    const holderOf = () =>
+      this.refusing.has(name) ? undefined : { nodeId: PRIMARY, revokedBy: this.revoked.get(name) };
     return new LeaseGrantor({ clock: this.clock, holderOf });
+  }
+
+  /** The standby learns of a revocation from the leader. */
+  revoke(name: GrantorName, operation: string): void {
+    this.revoked.set("leader", operation).set(name, operation);
   }
 
   /** Kills the renewer's process, and starts another. Requests that were sent still arrive. */
@@ -75,12 +85,12 @@ class World {
       readTickets: () => delayed(() => this.gates.readTickets()),
       write: (gates, ticket) => delayed(() => this.gates.write(gates, ticket)),
     };
-    const ask = async ({ address }: { address: string }, leaseIds: readonly string[]) => {
+    const ask = async ({ address }: { address: string }, request: RenewRequest) => {
       await pause(this.clock, this.#delayMs(), NEVER);
       if (this.silent.has(address)) await this.clock.sleep(Infinity, signal);
-      const granted = this.grantors[address as GrantorName].grant(PRIMARY, leaseIds);
+      const response = this.grantors[address as GrantorName].renew(PRIMARY, request);
       await this.clock.sleep(this.#delayMs(), signal);
-      return granted;
+      return response;
     };
     void LeaseRenewer.open({ kernel, ask, clock: this.#own, logger: silentLogger })
       .then((renewer) => Promise.all([renewer.apply(PLAN), renewer.run(signal)]))
@@ -117,6 +127,7 @@ test("the fence is never open once the waits of both grantors have ended", async
       const waiting = world.grantors[name].untilEnded([LEASE.id], controller.signal);
       void waiting.then(() => ended.add(name)).catch(() => undefined);
     };
+    let operation = "first";
     let wasOpen = false;
     let isViolated = false;
     const check = (): void => {
@@ -130,12 +141,20 @@ test("the fence is never open once the waits of both grantors have ended", async
       await world.run(random.below(4_000), check);
       const name = GRANTORS[random.below(2)] as GrantorName;
       if (random.below(6) === 0) world.restartRenewer();
-      if (step >= 3 && random.below(2) === 0) world.revoked.add(name);
+      if (step >= 3 && random.below(2) === 0) world.revoke(name, operation);
+      if (step < 10 && random.below(4) === 0) {
+        // The operation fails, and another will follow. The standby may not learn of that.
+        operation = `after step ${step}`;
+        world.revoked.delete("leader");
+        if (random.below(2) === 0) world.revoked.delete("standby");
+        ended.clear();
+        GRANTORS.forEach(wait);
+      }
       if (random.below(5) > 0) continue;
       world.grantors[name] = world.newGrantor(name);
       wait(name);
     }
-    for (const name of GRANTORS) world.revoked.add(name);
+    for (const name of GRANTORS) world.revoke(name, operation);
     await world.run(4 * COPY_LEASE.durationMs, check);
     expect(ended.size).toBe(GRANTORS.length);
     expect(isViolated).toBe(false);
@@ -157,8 +176,12 @@ test("the fence is never closed while one grantor answers", async () => {
     for (let step = 0; step < 8; step++) {
       const name = GRANTORS[random.below(2)] as GrantorName;
       world.silent.clear();
+      world.refusing.clear();
       world.revoked.clear();
-      (random.below(2) === 0 ? world.silent : world.revoked).add(name);
+      // A revocation that has reached the standby closes the fence.
+      if (random.below(2) === 0) world.silent.add(name);
+      else if (name === "leader") world.revoked.set(name, "recovery");
+      else world.refusing.add(name);
       if (random.below(3) === 0) world.restartRenewer();
       await world.run(2_000 + random.below(8_000), () => {
         wasClosed ||= !world.gates.isGated(MAC) || !world.gates.passes(MAC);
@@ -167,4 +190,30 @@ test("the fence is never closed while one grantor answers", async () => {
     expect(wasClosed).toBe(false);
   });
   await fc.assert(property, { numRuns: 50 });
+});
+
+test("the waits end soon after a revocation if the primary still asks", async () => {
+  const world = new World(1, () => 10);
+  world.restartRenewer();
+  await world.run(20_000, () => undefined);
+  world.revoke("standby", "recovery");
+  const revokedMs = world.clock.nowMs();
+  const waits = GRANTORS.map((name) => world.grantors[name].untilEnded([LEASE.id], NEVER));
+  const end = Promise.all(waits).then(() => ({
+    atMs: world.clock.nowMs(),
+    isOpen: world.gates.passes(MAC),
+  }));
+  await world.run(20_000, () => undefined);
+  const { atMs, isOpen } = await end;
+  expect(isOpen).toBe(false);
+  expect(atMs - revokedMs).toBeLessThan(2 * COPY_LEASE.renewalPeriodMs);
+});
+
+test("a standby that repeats an ended revocation closes the fence only once", async () => {
+  const world = new World(1, () => 10);
+  world.restartRenewer();
+  await world.run(2_000, () => undefined);
+  world.revoked.set("standby", "failed");
+  await world.run(2_000, () => undefined);
+  await world.run(20_000, () => expect(world.gates.passes(MAC)).toBe(true));
 });

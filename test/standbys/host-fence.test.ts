@@ -23,8 +23,8 @@ async function setUp(lease?: Lease) {
   const clock = new ManualClock();
   const gates = new MemoryGates(clock);
   const granting = new Set(lease && [lease.id]);
-  const ask = (_: unknown, ids: readonly string[]) =>
-    Promise.resolve(ids.filter((id) => granting.has(id)));
+  const ask = (_: unknown, { leaseIds }: { leaseIds: readonly string[] }) =>
+    Promise.resolve({ grantedIds: leaseIds.filter((id) => granting.has(id)), revoked: [] });
   const process: { renewer?: LeaseRenewer | undefined; end?: AbortController; isBroken?: true } =
     {};
   const kill = (): void => {

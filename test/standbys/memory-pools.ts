@@ -142,7 +142,7 @@ export class MemoryPools<Content> {
     const { clock, renewAtLeader } = this.#hosts;
     const leaseIds = volumes.map(({ leaseId }) => leaseId).filter((id) => id !== undefined);
     const granted = this.#isConnected(primaryId, receiverId)
-      ? this.#grantorOf(receiverId).grant(primaryId, leaseIds)
+      ? this.#grantorOf(receiverId).renew(primaryId, { leaseIds, surrendered: [] }).grantedIds
       : renewAtLeader(primaryId, leaseIds);
     for (const { copyId, leaseId = "" } of volumes)
       if (granted.includes(leaseId))

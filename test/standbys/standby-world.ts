@@ -57,7 +57,8 @@ export class StandbyWorld {
       contentOf: (nodeId, copyId) =>
         ports.disks.find(({ id, isPooled, node }) => isPooled && id === copyId && node === nodeId)
           ?.text,
-      renewAtLeader: (nodeId, leaseIds) => world.leases.grant(nodeId, leaseIds),
+      renewAtLeader: (nodeId, leaseIds) =>
+        world.leases.renew(nodeId, { leaseIds, surrendered: [] }).grantedIds,
     });
     ports.inPool = (node, order, context) => this.#carryOut(node as NodeId, order, context);
     store.watch(({ events }) => events.forEach((event) => this.#check(event)));

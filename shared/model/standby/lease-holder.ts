@@ -2,15 +2,22 @@
 import type { NodeId } from "../ids.js";
 import type { PoolAssignments } from "./replication.js";
 
-/** The primary whose lease the standby renews. Undefined if the assignments lack the lease, or have its revocation. */
+export interface LeaseHolder {
+  readonly nodeId: NodeId;
+  /** The id of the operation for which the node may not renew its lease. */
+  readonly revokedBy?: string | undefined;
+}
+
+/** The primary of a lease. Undefined if the standby's assignments lack the lease. */
 export function holderOnStandby(
   assignments: PoolAssignments | undefined,
   standbyId: NodeId,
   leaseId: string,
-): NodeId | undefined {
-  return assignments?.replications.find(
-    ({ receiverId, volumes }) =>
-      receiverId === standbyId &&
-      volumes.some((volume) => volume.leaseId === leaseId && volume.revokedBy === undefined),
-  )?.primaryId;
+): LeaseHolder | undefined {
+  for (const { primaryId, receiverId, volumes } of assignments?.replications ?? []) {
+    const volume = volumes.find((one) => one.leaseId === leaseId);
+    if (receiverId === standbyId && volume !== undefined)
+      return { nodeId: primaryId, revokedBy: volume.revokedBy };
+  }
+  return undefined;
 }

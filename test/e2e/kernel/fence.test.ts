@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { LEASE_RENEWER } from "../../../deploy/lab/built-programs.js";
 import { macOf } from "../../../shared/model/mac-address.js";
@@ -116,7 +116,9 @@ async function setUp(spaces: Namespaces) {
   const grantor = standbyGrantor({ nodeId: standby.nodeId, clock, assignments });
   const server = new RpcServer({ identity: standby.identity, clock, logger: silentLogger });
   serveRenewals(server, grantor);
-  server.unary(RENEW_AT_LEADER, () => Promise.resolve({ grantedIds: grantors.byLeader }));
+  server.unary(RENEW_AT_LEADER, () =>
+    Promise.resolve({ grantedIds: grantors.byLeader, revoked: [] }),
+  );
   const address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
   const lease = { id: "lease-1", standbyId: standby.nodeId, address };
   const path = `${folder}:${PATH}`;
@@ -172,6 +174,17 @@ describeWithLab("the fence", () => {
 
     grantors.byLeader = ["lease-1"];
     await traffic.allAnswer();
+
+    // A renewer that runs closes the gate before the grantor's wait ends.
+    grantors.byLeader = [];
+    const renew = vi.spyOn(grantor, "renew");
+    assign();
+    await waitFor(() => expect(renew).toHaveReturnedWith({ grantedIds: ["lease-1"], revoked: [] }));
+    assign("second");
+    await grantor.untilEnded(["lease-1"], NEVER);
+    await traffic.expectCutOff();
+    const surrendered = [{ leaseId: "lease-1", revokedBy: "second" }];
+    expect(renew.mock.calls.map(([, request]) => request.surrendered)).toContainEqual(surrendered);
   });
 
   test("stays closed through restarts and a flush, until its copy is current without a lease", async () => {

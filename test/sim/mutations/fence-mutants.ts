@@ -1,8 +1,15 @@
 /** Mutants that give a volume with a standby two writers, or start the standby on the wrong data. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = readonly [name: string, file: string, find: string, replace: string];
+type Bug = readonly [
+  name: string,
+  file: string,
+  find: string,
+  replace: string,
+  caughtBy?: Mutant["caughtBy"],
+];
 
+const SIMULATION = "test/sim/volumes/standbys/standbys.sim.test.ts";
 const GRANTOR = "shared/standby/lease-grantor.ts";
 const TAKE_OVER = "worker/volumes/standby/take-over.ts";
 const RENEWER = "worker/volumes/fence/renewer/lease-renewer.ts";
@@ -42,19 +49,19 @@ const BUGS: readonly Bug[] = [
   [
     "a revoked lease is granted",
     GRANTOR,
-    "leaseIds.filter((leaseId) => holderOf(leaseId) === nodeId)",
+    "leaseIds.filter((leaseId) => this.#granteeOf(leaseId) === nodeId)",
     "[...leaseIds]",
   ],
   [
     "the standby ignores a revocation",
     "shared/model/standby/lease-holder.ts",
-    " && volume.revokedBy === undefined",
+    ", revokedBy: volume.revokedBy",
     "",
   ],
   [
     "the leader ignores a revocation",
     "manager/features/volumes/leases/core/lease-holder.ts",
-    " || revokingOperation(view, volume) !== undefined",
+    ", revokedBy: revokingOperation(view, volume)",
     "",
   ],
   [
@@ -63,7 +70,13 @@ const BUGS: readonly Bug[] = [
     "await this.#tryWrite();",
     "const late = this.#ticketOfNow() + 0.5 + ticket / 1e9; for (const id of renewed) this.#tickets.set(id, late); await this.#tryWrite(late);",
   ],
-  ["a lease is renewed without a grant", RENEWER, "granted.includes(id) && ", ""],
+  ["a lease is renewed without a grant", RENEWER, "response.grantedIds.includes(id) &&", ""],
+  [
+    "a surrender leaves the gate open",
+    RENEWER,
+    "this.#tickets.set(leaseId, ticket);\n      this.#surrenders.set(leaseId, { revokedBy, ticket });",
+    "this.#surrenders.set(leaseId, { revokedBy, ticket: present });",
+  ],
   [
     "a fence is lifted when its host returns after a recovery",
     "worker/volumes/fence/host-fence.ts",
@@ -79,8 +92,9 @@ const BUGS: readonly Bug[] = [
   [
     "a takeover does not wait for the primary's last round",
     TAKE_OVER,
-    "await awaitLastRound(parts, key, signal);",
+    "await awaitLastRound(parts, key, limitMs, signal);",
     ";",
+    "worker/volumes/standby/orders.test.ts",
   ],
   [
     "a standby of any age starts without the user",
@@ -90,10 +104,12 @@ const BUGS: readonly Bug[] = [
   ],
 ];
 
-export const FENCE_MUTANTS: readonly Mutant[] = BUGS.map(([name, file, find, replace]) => ({
-  name,
-  file,
-  find,
-  replace,
-  caughtBy: "test/sim/volumes/standbys/standbys.sim.test.ts",
-}));
+export const FENCE_MUTANTS: readonly Mutant[] = BUGS.map(
+  ([name, file, find, replace, caughtBy = SIMULATION]) => ({
+    name,
+    file,
+    find,
+    replace,
+    caughtBy,
+  }),
+);

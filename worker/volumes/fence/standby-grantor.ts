@@ -27,7 +27,7 @@ export function standbyGrantor({
 }
 
 export function serveRenewals(server: Pick<RpcServer, "unary">, grantor: LeaseGrantor): void {
-  server.unary(RENEW_AT_STANDBY, ({ leaseIds }, caller) =>
-    Promise.resolve({ grantedIds: grantor.grant(authenticatedNode(caller).nodeId, leaseIds) }),
+  server.unary(RENEW_AT_STANDBY, (request, caller) =>
+    Promise.resolve(grantor.renew(authenticatedNode(caller).nodeId, request)),
   );
 }

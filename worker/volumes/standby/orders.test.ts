@@ -15,7 +15,7 @@ async function twoHosts() {
   a.write("db", "1");
   world.assign(replication(a, b, ["db"]));
   await world.clock.advance(10_000);
-  b.grantor?.grant(a.id, ["lease-db"]);
+  b.grantor?.renew(a.id, { leaseIds: ["lease-db"], surrendered: [] });
   return { world, clock: world.clock, a, b };
 }
 
@@ -159,6 +159,36 @@ describe("take-over", () => {
     await clock.advance(30_000);
     expect(contentOf(b, answer)).toEqual(["1"]);
     expect(b.received["db"]).toBe("1");
+  });
+
+  /** The leases end soon after their revocation, as they do if the primary surrenders them. */
+  function surrender(a: RoundsHost, b: RoundsHost): void {
+    b.assign(replication(a, b, ["db"], REVOKED));
+    const surrendered = [{ leaseId: "lease-db", ...REVOKED }];
+    b.grantor?.renew(a.id, { leaseIds: ["lease-db"], surrendered });
+  }
+
+  test("gives a slow round no less time after a surrender", async () => {
+    const { a, b, clock } = await twoHosts();
+    a.pool.onStep = (step) => (step === "send db" ? clock.sleep(17_000, NEVER) : undefined);
+    a.write("db", "2");
+    await clock.advance(12_000);
+    surrender(a, b);
+    const answering = b.order(ORDER);
+    await clock.advance(LEASE_END_MS + 4_000);
+    expect(contentOf(b, await answering)).toEqual(["12"]);
+  });
+
+  test("stops waiting once the rounds have failed for 15 s", async () => {
+    const { a, b, clock } = await twoHosts();
+    a.pool.beforeFreeze = () => Promise.reject(new Error("the engine is away"));
+    a.write("db", "2");
+    await clock.advance(13_000);
+    surrender(a, b);
+    let hasAnswered = false;
+    void b.order(ORDER).then(() => (hasAnswered = true));
+    await clock.advance(2_100);
+    expect(hasAnswered).toBe(true);
   });
 
   test("waits for no last round of a primary whose rounds have been failing", async () => {

@@ -76,6 +76,7 @@ export class Receiver {
   readonly #transfers = new Map<string, IncomingTransfer>();
   readonly #failures = new Map<string, FailureStreak>();
   readonly #lastCallsMs = new Map<NodeId, number>();
+  readonly #lastPollsMs = new Map<NodeId, number>();
 
   constructor(options: ReceiverOptions) {
     this.#options = options;
@@ -105,6 +106,11 @@ export class Receiver {
   /** The time since the primary's last call. */
   silenceMs(primaryId: NodeId): number {
     return this.#options.clock.nowMs() - (this.#lastCallsMs.get(primaryId) ?? -Infinity);
+  }
+
+  /** The time since the primary last asked about a transfer. */
+  timeSincePollMs(primaryId: NodeId): number {
+    return this.#options.clock.nowMs() - (this.#lastPollsMs.get(primaryId) ?? -Infinity);
   }
 
   async begin(primaryId: NodeId, { setName }: BeginRequest): Promise<BeginResponse> {
@@ -157,7 +163,9 @@ export class Receiver {
     const transfer = this.#transferOf(primaryId, transferId);
     if (transfer === undefined)
       throw new PermissionDeniedError(`the receiver has no such transfer from node ${primaryId}`);
-    this.#lastCallsMs.set(primaryId, this.#options.clock.nowMs());
+    const nowMs = this.#options.clock.nowMs();
+    this.#lastCallsMs.set(primaryId, nowMs);
+    this.#lastPollsMs.set(primaryId, nowMs);
     return await transfer.poll();
   }
 

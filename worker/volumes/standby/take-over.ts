@@ -5,7 +5,7 @@ import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Replication } from "../../../shared/model/standby/replication.js";
 import type { TakeOverOrder } from "../../../shared/model/standby/standby-orders.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
+import { LEASE_END_MS, type LeaseGrantor } from "../../../shared/standby/lease-grantor.js";
 import { fencedMoment, hasRevocation } from "./core/admission.js";
 import { ageMs, type HostTime } from "./core/age.js";
 import { momentWith, type StoredMoment, withTakeOver } from "./core/ledger.js";
@@ -20,7 +20,7 @@ const REVOCATION_LIMIT_MS = 30 * SECOND_MS;
 const SILENT_AFTER_MS = ROUND_PERIOD_MS + SECOND_MS;
 /** The next round begins within a period, and gets as long again. Visitors wait meanwhile. */
 const LAST_ROUND_LIMIT_MS = 2 * ROUND_PERIOD_MS;
-/** Even the longest freeze and its rest take less. The rounds fail, as they do while the primary lacks its engine. */
+/** Even the longest freeze and its rest take less. Unless a transfer runs, the rounds fail, as they do without an engine. */
 const STALLED_AFTER_MS = 15 * SECOND_MS;
 
 export interface TakeOverParts {
@@ -46,9 +46,11 @@ export async function takeOver(
     awaitRevocation(parts, order, limited.signal),
   );
   const leaseIds = volumes.map(({ leaseId }) => leaseId);
+  // A surrender ends the leases sooner, but a round that is under way needs its time all the same.
+  const limitMs = clock.nowMs() + LEASE_END_MS + LAST_ROUND_LIMIT_MS;
   await grantor.untilEnded(leaseIds, signal);
   if (momentWith(ledger.current, key)?.takenOverBy !== revokedBy)
-    await awaitLastRound(parts, key, signal);
+    await awaitLastRound(parts, key, limitMs, signal);
   await catalog.refresh(signal, "exact");
   const checked = (): StoredMoment => {
     if (!hasRevocation(incoming(), order))
@@ -74,19 +76,23 @@ async function awaitRevocation(
 async function awaitLastRound(
   { clock, ledger, now, receiver }: TakeOverParts,
   key: string,
+  limitMs: number,
   signal: AbortSignal,
 ): Promise<void> {
   const ended = now();
-  const limitMs = clock.nowMs() + LAST_ROUND_LIMIT_MS;
   for (;;) {
     const moment = momentWith(ledger.current, key);
     if (moment === undefined) return;
     const { began, primaryId } = moment;
     if (began.bootId === ended.bootId && began.uptimeMs >= ended.uptimeMs) return;
-    if (ageMs(began, ended) > STALLED_AFTER_MS) return;
+    const untilStalledMs = Math.max(
+      STALLED_AFTER_MS - ageMs(began, now()),
+      SILENT_AFTER_MS - receiver.timeSincePollMs(primaryId),
+    );
     const waitMs = Math.min(
       limitMs - clock.nowMs(),
       SILENT_AFTER_MS - receiver.silenceMs(primaryId),
+      untilStalledMs,
     );
     if (waitMs <= 0) return;
     await receiver.changes.waitAtMost(clock, waitMs, signal);

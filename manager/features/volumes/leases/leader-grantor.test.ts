@@ -47,28 +47,30 @@ async function setUp() {
       };
       createRecord(tx, { kind: "volume-operation", key: facts.id, facts });
     });
-  return { clock, grantor, manager, revoke, store };
+  const renew = async (nodeId: NodeId, leaseIds: string[]) =>
+    (await grantor.renew(nodeId, { leaseIds, surrendered: [] })).grantedIds;
+  return { clock, grantor, manager, renew, revoke, store };
 }
 
 test("the leader grants a recorded lease only to the node with its copy", async () => {
-  const { grantor, store } = await setUp();
-  expect(await grantor.renew(PRIMARY, ["lease", "unknown"])).toEqual(["lease"]);
-  expect(await grantor.renew(STANDBY.id, ["lease"])).toEqual([]);
+  const { renew, store } = await setUp();
+  expect(await renew(PRIMARY, ["lease", "unknown"])).toEqual(["lease"]);
+  expect(await renew(STANDBY.id, ["lease"])).toEqual([]);
   const copies = [current("a", PRIMARY, { role: "kept" }), current("b", PRIMARY)];
   await store.update((tx) => putVolume(tx, volumeWith(copies)));
-  expect(await grantor.renew(PRIMARY, ["lease"])).toEqual([]);
+  expect(await renew(PRIMARY, ["lease"])).toEqual([]);
 });
 
 test("a revocation that the read brings is obeyed", async () => {
-  const { grantor, manager, revoke } = await setUp();
+  const { manager, renew, revoke } = await setUp();
   manager.duringRead = revoke;
-  expect(await grantor.renew(PRIMARY, ["lease"])).toEqual([]);
+  expect(await renew(PRIMARY, ["lease"])).toEqual([]);
 });
 
 test("a manager that is deposed during the read grants nothing", async () => {
-  const { grantor, manager } = await setUp();
+  const { manager, renew } = await setUp();
   manager.duringRead = () => (manager.leads = false);
-  expect(await grantor.renew(PRIMARY, ["lease"])).toEqual([]);
+  expect(await renew(PRIMARY, ["lease"])).toEqual([]);
 });
 
 test("a new term waits from its start, because another leader may have granted", async () => {

@@ -1,5 +1,10 @@
 /** The leader's side of the fence: it renews the leases of primaries that cannot reach their standby. */
 import type { NodeId } from "../../../../shared/model/ids.js";
+import {
+  NO_GRANTS,
+  type RenewRequest,
+  type RenewResponse,
+} from "../../../../shared/model/standby/renewal.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import { authenticatedNode } from "../../../../shared/rpc/caller.js";
 import { RENEW_AT_LEADER } from "../../../../shared/rpc/leases-rpc.js";
@@ -44,16 +49,16 @@ export class LeaderGrantor {
   }
 
   serveOn(server: Pick<RpcServer, "unary">): void {
-    server.unary(RENEW_AT_LEADER, async ({ leaseIds }, caller) => ({
-      grantedIds: await this.renew(authenticatedNode(caller).nodeId, leaseIds),
-    }));
+    server.unary(RENEW_AT_LEADER, (request, caller) =>
+      this.renew(authenticatedNode(caller).nodeId, request),
+    );
   }
 
   /** The read proves that any later leader was elected after the primary had asked. @throws NoLeaderError */
-  async renew(nodeId: NodeId, leaseIds: readonly string[]): Promise<string[]> {
+  async renew(nodeId: NodeId, request: RenewRequest): Promise<RenewResponse> {
     const { catchUp, leads } = this.#options;
     await catchUp();
     // A deposed leader completes the read as a follower, and its successor would not know of the grant.
-    return leads() ? this.#grantor.grant(nodeId, leaseIds) : [];
+    return leads() ? this.#grantor.renew(nodeId, request) : NO_GRANTS;
   }
 }

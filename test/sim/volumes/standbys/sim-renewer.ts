@@ -1,6 +1,11 @@
 /** The process that renews the leases of a simulated primary, and the gates in its kernel. Both outlive `skepd`. */
 import { within } from "../../../../shared/async/time-limit.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
+import {
+  NO_GRANTS,
+  type RenewRequest,
+  type RenewResponse,
+} from "../../../../shared/model/standby/renewal.js";
 import type { RenewalPlan } from "../../../../worker/volumes/fence/core/gates.js";
 import type { Renewer } from "../../../../worker/volumes/fence/host-fence.js";
 import {
@@ -113,16 +118,16 @@ export class SimRenewer {
 
   #askFrom(from: Peer): AskGrantor {
     const world = this.#world;
-    return async ({ address, standbyId }, leaseIds, until) => {
+    return async ({ address, standbyId }, renewal, until) => {
       const context = { clock: from.process, signal: until };
-      const granted = await within(context, CALL_TIMEOUT_MS, "the renewal", ({ signal }) => {
-        const request = { from, nodeId: this.#worker.nodeId, leaseIds, signal };
+      const response = await within(context, CALL_TIMEOUT_MS, "the renewal", ({ signal }) => {
+        const request = { from, nodeId: this.#worker.nodeId, renewal, signal };
         return standbyId === undefined
           ? askManager(world, address, request)
           : askStandby(world, standbyId, request);
       });
-      if (granted.length > 0) world.events.emit("granted", from.host);
-      return granted;
+      if (response.grantedIds.length > 0) world.events.emit("granted", from.host);
+      return response;
     };
   }
 }
@@ -130,22 +135,22 @@ export class SimRenewer {
 interface Request {
   readonly from: Peer;
   readonly nodeId: NodeId;
-  readonly leaseIds: readonly string[];
+  readonly renewal: RenewRequest;
   readonly signal: AbortSignal;
 }
 
-function askStandby(world: World, standbyId: NodeId, request: Request): Promise<string[]> {
+function askStandby(world: World, standbyId: NodeId, request: Request): Promise<RenewResponse> {
   const { name, standby, worker } = world.hostOf(standbyId);
   return callPeer(world.cluster, {
     ...request,
     to: name,
     listener: () => worker.process,
-    answer: () => standby!.daemon.grantor.grant(request.nodeId, request.leaseIds),
+    answer: () => standby!.daemon.grantor.renew(request.nodeId, request.renewal),
   });
 }
 
 /** A follower forwards the request to the leader. */
-function askManager(world: World, host: string, request: Request): Promise<string[]> {
+function askManager(world: World, host: string, request: Request): Promise<RenewResponse> {
   const { cluster, grantors } = world;
   const manager = cluster.managers.find((one) => one.host === host)!;
   return callPeer(cluster, {
@@ -153,9 +158,10 @@ function askManager(world: World, host: string, request: Request): Promise<strin
     to: host,
     listener: () => manager.process,
     answer: (there) => {
-      if (manager.leads) return grantors.get(host)?.renew(request.nodeId, request.leaseIds) ?? [];
+      if (manager.leads)
+        return grantors.get(host)?.renew(request.nodeId, request.renewal) ?? NO_GRANTS;
       const leader = cluster.leader?.host ?? host;
-      return leader === host ? [] : askManager(world, leader, { ...request, from: there });
+      return leader === host ? NO_GRANTS : askManager(world, leader, { ...request, from: there });
     },
   });
 }

@@ -45,7 +45,7 @@ export function closedPlan({ tasks }: FenceState): RenewalPlan {
   return { leases: [], tasks: closed, managers: [] };
 }
 
-/** @param tickets the ticket of the last grant of each lease */
+/** @param tickets the ticket of the last grant or surrender of each lease */
 export function gatesOf({ tasks }: RenewalPlan, tickets: ReadonlyMap<string, number>): Gate[] {
   const macsOfLease = new Map<string, string[]>();
   for (const { bindings, macs } of tasks) {

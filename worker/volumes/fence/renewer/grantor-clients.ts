@@ -26,13 +26,13 @@ export class GrantorClients {
     this.#clock = clock;
   }
 
-  readonly ask: AskGrantor = async (grantor, leaseIds, signal) => {
+  readonly ask: AskGrantor = async (grantor, request, signal) => {
     const key = `${grantor.address} ${grantor.standbyId ?? ""}`;
     const connection = this.#connectionTo(key, grantor);
     const method = grantor.standbyId === undefined ? RENEW_AT_LEADER : RENEW_AT_STANDBY;
     try {
       const options = { signal, timeoutMs: CALL_TIMEOUT_MS };
-      return (await connection.client.call(method, { leaseIds }, options)).grantedIds;
+      return await connection.client.call(method, request, options);
     } catch (error) {
       if (this.#connections.get(key) === connection) this.#close(key);
       throw error;

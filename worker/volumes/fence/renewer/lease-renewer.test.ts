@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import type { NodeId } from "../../../../shared/model/ids.js";
+import type { RenewRequest } from "../../../../shared/model/standby/renewal.js";
 import { silentLogger } from "../../../../shared/ports/logger.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
 import { LeaseRenewer } from "./lease-renewer.js";
@@ -21,7 +22,7 @@ test.each([
       readTickets: () => Promise.resolve(new Map()),
       write: () => write,
     },
-    ask: (_grantor, leaseIds) => Promise.resolve(leaseIds),
+    ask: (_grantor, { leaseIds }) => Promise.resolve({ grantedIds: leaseIds, revoked: [] }),
     clock,
     logger: silentLogger,
   });
@@ -36,4 +37,32 @@ test.each([
   void renewer.apply(plan).then((answer) => (granted = answer));
   await clock.advance(0);
   expect(granted).toEqual(expected);
+});
+
+test("the surrender of many leases does not delay the renewal of another", async () => {
+  const clock = new ManualClock();
+  const leases = Array.from({ length: 100 }, (_, index) => ({ ...LEASE, id: `lease-${index}` }));
+  const revoked = leases.slice(1).map(({ id }) => ({ leaseId: id, revokedBy: "recovery" }));
+  const requests: RenewRequest[] = [];
+  const renewer = await LeaseRenewer.open({
+    kernel: {
+      uptimeMs: () => clock.nowMs(),
+      readTickets: () => Promise.resolve(new Map()),
+      write: () => Promise.resolve(),
+    },
+    ask: (_grantor, request) =>
+      Promise.resolve(
+        requests.push(request) === 1
+          ? { grantedIds: request.leaseIds, revoked: [] }
+          : { grantedIds: ["lease-0"], revoked },
+      ),
+    clock,
+    logger: silentLogger,
+  });
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  await renewer.apply({ ...PLAN, leases });
+  void renewer.run(stop.signal);
+  await clock.advance(1_500);
+  expect(requests.map(({ surrendered }) => surrendered)).toEqual([[], [], revoked]);
 });

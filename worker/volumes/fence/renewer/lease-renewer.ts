@@ -5,6 +5,7 @@
  * - A ticket is in the kernel before its request is sent, and a gate points at it only after the grant. So no pause of
  *   this process, and no late answer, keeps a gate open for longer than the duration after the grant.
  * - No ticket is added twice, because that would open a gate that still points at it.
+ * - The ticket of a surrender is never added, and a request names the surrender only after the kernel has closed its gate.
  */
 import { setMaxListeners } from "node:events";
 
@@ -12,6 +13,12 @@ import { Limiter } from "../../../../shared/async/limiter.js";
 import { pause } from "../../../../shared/async/signals.js";
 import { Wakeup } from "../../../../shared/async/wakeup.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
+import {
+  NO_GRANTS,
+  type RenewRequest,
+  type RenewResponse,
+  type Revocation,
+} from "../../../../shared/model/standby/renewal.js";
 import { COPY_LEASE } from "../../../../shared/model/standby/replication.js";
 import type { Clock } from "../../../../shared/ports/clock.js";
 import type { Logger } from "../../../../shared/ports/logger.js";
@@ -33,18 +40,25 @@ export interface Grantor {
   readonly standbyId?: NodeId;
 }
 
-/** @returns the granted ids. @throws the grantor has not answered in time */
+/** @throws the grantor has not answered in time */
 export type AskGrantor = (
   grantor: Grantor,
-  leaseIds: readonly string[],
+  request: RenewRequest,
   signal: AbortSignal,
-) => Promise<readonly string[]>;
+) => Promise<RenewResponse>;
 
 export interface LeaseRenewerOptions {
   readonly kernel: GateKernel;
   readonly ask: AskGrantor;
   readonly clock: Clock;
   readonly logger: Logger;
+}
+
+interface Round {
+  readonly ticket: number;
+  readonly surrendered: readonly Revocation[];
+  /** `host:port` */
+  readonly managers: readonly string[];
 }
 
 /** The managers are asked if the standby has not granted within this time. */
@@ -55,10 +69,12 @@ const TICKET_UNIT_MS = 100;
 export class LeaseRenewer {
   readonly #options: LeaseRenewerOptions;
   readonly #writes = new Limiter(1);
-  readonly #newLeases = new Wakeup();
+  readonly #earlyRound = new Wakeup();
   #plan: RenewalPlan | undefined;
-  /** The ticket of the newest grant of each lease. */
+  /** The ticket of the newest grant or surrender of each lease. */
   readonly #tickets: Map<string, number>;
+  /** The last surrender of each lease. It holds until a later grant. */
+  readonly #surrenders = new Map<string, { readonly revokedBy: string; readonly ticket: number }>();
   #lastTicket: number;
   /** The leases for which the last round has asked. */
   #asked: ReadonlySet<string> = new Set();
@@ -76,7 +92,8 @@ export class LeaseRenewer {
   private constructor(options: LeaseRenewerOptions, tickets: ReadonlyMap<string, number>) {
     this.#options = options;
     this.#tickets = new Map(tickets);
-    this.#lastTicket = this.#ticketOfNow();
+    // The ticket of a surrender may be ahead of the uptime.
+    this.#lastTicket = Math.max(this.#ticketOfNow(), ...tickets.values());
   }
 
   /**
@@ -88,9 +105,9 @@ export class LeaseRenewer {
     const text = JSON.stringify(plan);
     const isSame = text === JSON.stringify(this.#plan);
     this.#plan = plan;
-    for (const leases of [this.#tickets, this.#seen])
+    for (const leases of [this.#tickets, this.#surrenders, this.#seen])
       for (const leaseId of leases.keys()) if (!this.#isWanted(leaseId)) leases.delete(leaseId);
-    if (this.#hasNewLease()) this.#newLeases.wake();
+    if (this.#hasNewLease()) this.#earlyRound.wake();
     if (isSame && this.#written?.plan === text && !this.#isStuck()) return this.#written.granted;
     return await this.#writes.run(async () =>
       this.#written?.plan === text ? this.#written.granted : await this.#write(),
@@ -107,8 +124,8 @@ export class LeaseRenewer {
         await pause(clock, TICKET_UNIT_MS / 2, signal);
       const dueMs = clock.nowMs() + COPY_LEASE.renewalPeriodMs;
       if (!isAborted(signal)) await this.#beginRound(signal);
-      if (!this.#hasNewLease())
-        await this.#newLeases.waitAtMost(clock, dueMs - clock.nowMs(), signal);
+      if (!this.#hasNewLease() && !this.#hasNewSurrender())
+        await this.#earlyRound.waitAtMost(clock, dueMs - clock.nowMs(), signal);
     }
   }
 
@@ -119,18 +136,19 @@ export class LeaseRenewer {
     if (leases.length === 0 && tasks.length === 0) return;
     this.#logEnds(leases);
     const ticket = (this.#lastTicket = this.#ticketOfNow());
+    // The surrenders are read before the write, so each one that is sent has a closed gate.
+    const surrendered = this.#presentSurrenders();
     if (!(await this.#tryWrite(ticket))) return;
     for (const standbyId of new Set(leases.map((lease) => lease.standbyId))) {
       const own = leases.filter((lease) => lease.standbyId === standbyId);
-      void this.#renew(own, managers, ticket, signal);
+      void this.#renew(own, { ticket, surrendered, managers }, signal);
     }
   }
 
   /** @param leases of one standby */
   async #renew(
     leases: readonly Lease[],
-    managers: readonly string[],
-    ticket: number,
+    { managers, surrendered, ticket }: Round,
     signal: AbortSignal,
   ): Promise<void> {
     // The lease of a copy comes after those of its tasks, and has the standby's newest address.
@@ -138,28 +156,38 @@ export class LeaseRenewer {
     const leaseIds = leases.map(({ id }) => id);
     const answered = new Wakeup();
     const patience = answered.waitAtMost(this.#options.clock, STANDBY_PATIENCE_MS, signal);
-    void this.#ask({ address, standbyId }, leaseIds, ticket, signal).then(() => answered.wake());
+    void this.#ask({ address, standbyId }, { leaseIds, surrendered }, ticket, signal).then(
+      ({ revoked }) => {
+        // The standby learns of a revocation after the leader, so from now on both refuse the lease.
+        this.#surrender(revoked, ticket);
+        answered.wake();
+      },
+    );
     await patience;
     const missing = leaseIds.filter((leaseId) => (this.#tickets.get(leaseId) ?? -1) < ticket);
     if (missing.length === 0 || signal.aborted) return;
-    for (const manager of managers) void this.#ask({ address: manager }, missing, ticket, signal);
+    const request = { leaseIds: missing, surrendered };
+    for (const manager of managers) void this.#ask({ address: manager }, request, ticket, signal);
   }
 
   async #ask(
     grantor: Grantor,
-    leaseIds: readonly string[],
+    request: RenewRequest,
     ticket: number,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<RenewResponse> {
     const { ask, clock, logger } = this.#options;
-    const granted = await ask(grantor, leaseIds, signal).catch((error: unknown): string[] => {
+    const response = await ask(grantor, request, signal).catch((error: unknown) => {
       logger.debug({ ...grantor, error }, "cannot renew leases");
-      return [];
+      return NO_GRANTS;
     });
-    const renewed = leaseIds.filter(
-      (id) => granted.includes(id) && this.#isWanted(id) && (this.#tickets.get(id) ?? -1) < ticket,
+    const renewed = request.leaseIds.filter(
+      (id) =>
+        response.grantedIds.includes(id) &&
+        this.#isWanted(id) &&
+        (this.#tickets.get(id) ?? -1) < ticket,
     );
-    if (renewed.length === 0 || signal.aborted) return;
+    if (renewed.length === 0 || signal.aborted) return response;
     for (const leaseId of renewed) {
       if (this.#seen.get(leaseId)?.hasEnded === true)
         logger.info({ leaseId }, "a lease that had ended was renewed");
@@ -167,6 +195,42 @@ export class LeaseRenewer {
       this.#tickets.set(leaseId, ticket);
     }
     await this.#tryWrite();
+    return response;
+  }
+
+  /**
+   * Points the gates at a ticket that is never added, and is newer than the tickets of all open requests. The next
+   * round writes that, and tells the grantors, so that a takeover need not wait for the end of the leases.
+   * @param answeredTicket the ticket of the request that has found the revocations
+   */
+  #surrender(revoked: readonly Revocation[], answeredTicket: number): void {
+    const ticket = this.#lastTicket + 1;
+    for (const { leaseId, revokedBy } of revoked) {
+      const present = this.#tickets.get(leaseId);
+      if (present === undefined || present >= answeredTicket) continue;
+      // A standby that is cut off from the leader repeats a revocation that has ended.
+      if (this.#surrenders.get(leaseId)?.revokedBy === revokedBy) continue;
+      this.#lastTicket = ticket;
+      this.#tickets.set(leaseId, ticket);
+      this.#surrenders.set(leaseId, { revokedBy, ticket });
+      this.#seen.set(leaseId, { atMs: this.#options.clock.nowMs(), hasEnded: true });
+      this.#options.logger.warn(
+        { leaseId, revokedBy },
+        "a lease is revoked, so its tasks are cut off",
+      );
+    }
+    if (this.#hasNewSurrender()) this.#earlyRound.wake();
+  }
+
+  /** Whether no round has begun since a surrender. */
+  #hasNewSurrender(): boolean {
+    return this.#surrenders.values().some(({ ticket }) => ticket === this.#lastTicket);
+  }
+
+  #presentSurrenders(): Revocation[] {
+    return [...this.#surrenders]
+      .filter(([leaseId, { ticket }]) => this.#tickets.get(leaseId) === ticket)
+      .map(([leaseId, { revokedBy }]) => ({ leaseId, revokedBy }));
   }
 
   /** The next round writes everything again. */
