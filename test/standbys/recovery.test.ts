@@ -38,6 +38,32 @@ async function lostWithOldStandby(stack?: Stack): Promise<StandbyWorld> {
   return site;
 }
 
+describe("the next standby after a takeover", () => {
+  async function startingSlowly(): Promise<StandbyWorld> {
+    const site = await written();
+    site.world.startsSlowlyOn = N2;
+    await site.lose("n1");
+    await site.world.pass(15);
+    expect(currentCopy(site.volume())?.nodeId).toBe(N2);
+    expect(site.standby()).toBeUndefined();
+    return site;
+  }
+
+  test("is chosen as soon as the services are ready", async () => {
+    const site = await startingSlowly();
+    site.world.startsSlowlyOn = undefined;
+    await site.world.pass(2);
+    expect(site.standby()).toBe("n3");
+  });
+
+  test("does not wait long for services that are not ready", async () => {
+    const site = await startingSlowly();
+    await site.world.pass(17);
+    expect(site.world.running).toEqual([]);
+    expect(site.standby()).toBe("n3");
+  });
+});
+
 describe("the loss of a primary", () => {
   test("starts the whole set on the standby as soon as the lease has ended", async () => {
     const site = await written();

@@ -7,6 +7,7 @@
 import { preferring } from "../../../../../../shared/core/choose.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { isDown, type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import { isReady } from "../../../../../../shared/model/task.js";
 import type { Standby, Volume } from "../../../../../../shared/records/volume.js";
 import { waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
@@ -26,7 +27,7 @@ import {
   currentNode,
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { homeOf } from "../copies.js";
+import { homeOf, slotsOf, tasksOfUser } from "../copies.js";
 import { change, orderEffect, type Step, type VolumePlanningInput } from "../step.js";
 import { askPrimary, untilAnswered } from "./ask-primary.js";
 import {
@@ -41,9 +42,12 @@ import {
 const MAINTENANCE_MS = 5 * MINUTE_MS;
 /** An update that starts its tasks first takes room for about so long. */
 const UNFIT_MS = MINUTE_MS;
+/** The next standby waits for the services at most this long after a takeover has begun. */
+const START_MS = 30 * SECOND_MS;
 /** The start or end of any task can change where the services fit, but the search is too costly to repeat after each. */
 const RECHECK_MS = 15 * SECOND_MS;
 const IDLE: Step = { kind: "wait", name: "idle", wakeInMs: RECHECK_MS };
+const UNTIL_STARTED: Step = { kind: "wait", name: "start", wakeInMs: SECOND_MS };
 
 interface SetInput extends VolumePlanningInput {
   readonly primary: Node;
@@ -120,11 +124,24 @@ function mainStandby({ pooled, set, view }: SetInput): Node | undefined {
 
 function chooseFirst(input: SetInput): Step {
   const { pooled, set, view } = input;
+  if (isStartingAfterTakeover(input)) return UNTIL_STARTED;
   const node = chooseStandby(view, set);
   if (node === undefined) return IDLE;
   const needsFullTransfer = !pooled.some((volume) => hasSnapshots(node, volume));
   const wait = needsFullTransfer ? awaitReturn(input) : undefined;
   return wait ?? change({ volumes: pooled.map((volume) => withNode(input, volume, node)) });
+}
+
+/** Visitors wait for this start. A transfer of all content, and the freezes of the rounds, would slow it down. */
+function isStartingAfterTakeover({ atMs, pooled, primary, view }: SetInput): boolean {
+  const takenOver = pooled.filter((volume) => {
+    const origin = currentCopy(volume)?.origin;
+    // The clock of another leader may have been ahead.
+    return origin?.momentMs !== undefined && Math.abs(atMs - origin.atMs) < START_MS;
+  });
+  return slotsOf(view, takenOver).some(
+    (user) => !tasksOfUser(view, user).some((task) => task.nodeId === primary.id && isReady(task)),
+  );
 }
 
 /** Waits for a node with snapshots of the set whose maintenance has just begun. */
