@@ -31,8 +31,8 @@ test.each([
 
 test.each([
   ["the holder's surrender ends a wait", HOLDER, "second", 21_000],
-  ["the surrender to an earlier revocation does not", HOLDER, "first", 20_000 + LEASE_END_MS],
-  ["that of another node does not", "b" as NodeId, "second", 20_000 + LEASE_END_MS],
+  ["a surrender to an earlier revocation ends no wait", HOLDER, "first", 20_000 + LEASE_END_MS],
+  ["the surrender of another node ends no wait", "b" as NodeId, "second", 20_000 + LEASE_END_MS],
 ])("%s", async (_, nodeId, revokedBy, endMs) => {
   const clock = new ManualClock();
   const holderOf = () => ({

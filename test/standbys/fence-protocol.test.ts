@@ -165,7 +165,7 @@ test("the fence is never open once the waits of both grantors have ended", async
   expect(runsWithOpenGate).toBeGreaterThan(50);
 });
 
-test("the fence is never closed while one grantor answers", async () => {
+test("the fence is never closed while one grantor grants and the standby knows of no revocation", async () => {
   const property = fc.property(fc.nat(), rates, async (seed, rate) => {
     const random = seededRandom(seed);
     const delays = random.fork("delays");

@@ -1,15 +1,8 @@
 /** Mutants that give a volume with a standby two writers, or start the standby on the wrong data. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = readonly [
-  name: string,
-  file: string,
-  find: string,
-  replace: string,
-  caughtBy?: Mutant["caughtBy"],
-];
+type Bug = readonly [name: string, file: string, find: string, replace: string];
 
-const SIMULATION = "test/sim/volumes/standbys/standbys.sim.test.ts";
 const GRANTOR = "shared/standby/lease-grantor.ts";
 const TAKE_OVER = "worker/volumes/standby/take-over.ts";
 const RENEWER = "worker/volumes/fence/renewer/lease-renewer.ts";
@@ -94,7 +87,6 @@ const BUGS: readonly Bug[] = [
     TAKE_OVER,
     "await awaitLastRound(parts, key, limitMs, signal);",
     ";",
-    "worker/volumes/standby/orders.test.ts",
   ],
   [
     "a standby of any age starts without the user",
@@ -104,12 +96,10 @@ const BUGS: readonly Bug[] = [
   ],
 ];
 
-export const FENCE_MUTANTS: readonly Mutant[] = BUGS.map(
-  ([name, file, find, replace, caughtBy = SIMULATION]) => ({
-    name,
-    file,
-    find,
-    replace,
-    caughtBy,
-  }),
-);
+export const FENCE_MUTANTS: readonly Mutant[] = BUGS.map(([name, file, find, replace]) => ({
+  name,
+  file,
+  find,
+  replace,
+  caughtBy: "test/sim/volumes/standbys/standbys.sim.test.ts",
+}));

@@ -1,6 +1,7 @@
 /** Volumes with a standby, with the real rounds and fences. The checks of the seeds run here too, and detect the mutants of the fence. */
 import { expect, test } from "vitest";
 
+import { ROUND_PERIOD_MS } from "../../../../worker/volumes/standby/sender.js";
 import { RaftConsensus } from "../../agreement/raft-consensus.js";
 import { cutHost } from "../../cluster/faults.js";
 import { GOOD_LINK } from "../../raft/network.js";
@@ -87,19 +88,24 @@ test.each(["power", "network"])("a primary without %s is replaced, and keeps its
   }),
 );
 
-test("a primary that reaches only its standby loses no write that a visitor has seen", () =>
-  play(async (stage) => {
-    const { primary, takesOver, world } = stage;
-    let openMs = 0;
-    world.events.on("tick", () => {
-      if (openWriters(world).some(({ host }) => host === primary.name))
-        openMs = world.cluster.nowMs;
-    });
-    const repair = cutFromManagers(world, primary);
-    expect(await takesOver(TAKEOVER_MS)).toBe(true);
-    expect(lostWrites(stage).filter(({ atMs }) => atMs <= openMs)).toEqual([]);
-    repair();
-  }));
+// At some phases of a round, the standby gets all writes even without its wait for the last round.
+test.each([0, 1, 2, 3].map((quarters) => (quarters * ROUND_PERIOD_MS) / 4))(
+  "a primary that reaches only its standby loses no write that a visitor has seen (cut after %i ms)",
+  (delayMs) =>
+    play(async (stage) => {
+      const { primary, takesOver, world } = stage;
+      await world.advance(delayMs);
+      let openMs = 0;
+      world.events.on("tick", () => {
+        if (openWriters(world).some(({ host }) => host === primary.name))
+          openMs = world.cluster.nowMs;
+      });
+      const repair = cutFromManagers(world, primary);
+      expect(await takesOver(TAKEOVER_MS)).toBe(true);
+      expect(lostWrites(stage).filter(({ atMs }) => atMs <= openMs)).toEqual([]);
+      repair();
+    }),
+);
 
 test("a hung primary whose lease only the leader renews is fenced first", () =>
   play(async ({ primary, standby, takesOver, world }) => {
