@@ -214,6 +214,10 @@ test("a standby that repeats an ended revocation closes the fence only once", as
   world.restartRenewer();
   await world.run(2_000, () => undefined);
   world.revoked.set("standby", "failed");
-  await world.run(2_000, () => undefined);
+  let wasClosed = false;
+  await world.run(2_000, () => {
+    wasClosed ||= !world.gates.passes(MAC);
+  });
+  expect(wasClosed).toBe(true);
   await world.run(20_000, () => expect(world.gates.passes(MAC)).toBe(true));
 });

@@ -20,7 +20,10 @@ const REVOCATION_LIMIT_MS = 30 * SECOND_MS;
 const SILENT_AFTER_MS = ROUND_PERIOD_MS + SECOND_MS;
 /** The next round begins within a period, and gets as long again. Visitors wait meanwhile. */
 const LAST_ROUND_LIMIT_MS = 2 * ROUND_PERIOD_MS;
-/** Even the longest freeze and its rest take less. Unless a transfer runs, the rounds fail, as they do without an engine. */
+/**
+ * Even the longest freeze and the rest after it take less time. If the moment is older and no transfer runs,
+ * the primary's rounds fail, for example because its engine is down.
+ */
 const STALLED_AFTER_MS = 15 * SECOND_MS;
 
 export interface TakeOverParts {

@@ -78,7 +78,7 @@ test("a revocation that arrives during a round's write is surrendered at once", 
   let write = Promise.resolve();
   const { clock, requests } = await startRenewer({
     kernel: { write: () => write },
-    // The standby answers nothing after the revocation, because each answer would begin a round too.
+    // The third request gets no answer, because an answer would begin the next round too.
     answer: (count) => [undefined, lateAnswer.promise, silence][count - 1],
   });
   await clock.advance(1_500);
