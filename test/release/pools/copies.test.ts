@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { MIB } from "../../../shared/core/bytes.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
@@ -195,6 +195,17 @@ describeWithEngine("pooled copies", (socket) => {
         kind: "running",
       });
       expect(await host.inside(pooled, "ls")).toContain("passwd");
+    });
+
+    test("gets a copy that a crash has left unfinished only after its volume is synced", async () => {
+      await using host = new PoolHost(socket);
+      const [finished, unfinished] = [await host.create(), await host.create()];
+      await host.inPool(`touch unfinished/${unfinished.id}`);
+      await reboot(host);
+      const sync = vi.spyOn(VolumeEngine.prototype, "syncVolume");
+      onTestFinished(() => sync.mockRestore());
+      await engineOf(host, socket).prepare(runWith([finished.name, unfinished.name]), signal);
+      expect(sync.mock.calls.map(([{ Name }]) => Name)).toEqual([unfinished.name]);
     });
 
     test("keeps its loop device, which the next helper uses again", async () => {

@@ -51,6 +51,7 @@ export class PooledCopies {
   readonly #options: PooledCopiesOptions;
   readonly #changes = new Limiter(1);
   #unfinishedBefore: ReadonlySet<string> = new Set();
+  #areVolumesSynced = false;
 
   constructor(options: PooledCopiesOptions) {
     this.#options = options;
@@ -127,6 +128,18 @@ export class PooledCopies {
         await this.#settle(pool, [place.copyId]);
       }
     }, signal);
+  }
+
+  /**
+   * A former process may have ended before it synced a new volume. A power cut could then remove the volume,
+   * and its marked subvolume would be deleted with what a container had written.
+   */
+  async syncUnfinished(pool: AttachedPool): Promise<void> {
+    if (this.#areVolumesSynced) return;
+    const { unfinished } = await readMarks(pool);
+    for (const volume of await this.#volumesIn(pool))
+      if (unfinished.has(volume.id)) await this.#options.engine.syncVolume(volume);
+    this.#areVolumesSynced = true;
   }
 
   /** Handles the subvolumes without a volume. @returns whether it has created a volume */

@@ -65,11 +65,11 @@ export class TaskVolumes implements VolumeProvider {
 
   /** Attaches the pool if one of these volumes is in it. @returns whether one is */
   async attachFor(names: readonly string[], signal: AbortSignal): Promise<boolean> {
-    const { engine, mount } = this.#options;
+    const { copies, engine, mount } = this.#options;
     if (!mount.exists) return false;
     for (const name of names.filter((one) => one !== "")) {
       if (pooledPlace((await engine.inspect(name, signal))?.Options) === undefined) continue;
-      await mount.useExisting(() => Promise.resolve(), signal);
+      await mount.useExisting((pool) => copies.syncUnfinished(pool), signal);
       return true;
     }
     return false;
