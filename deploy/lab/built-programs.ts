@@ -14,6 +14,8 @@ export const SKEPD = join(BUNDLE, "node", "main.js");
 export const SKEP = join(BUNDLE, "cli", "main.js");
 /** `skep-aws`. */
 export const SKEP_AWS = join(BUNDLE, "aws", "main.js");
+/** The package runs this script before each start of Docker. */
+export const REMOVE_UNFINISHED_VOLUMES = join(BUNDLE, "system", "remove-unfinished-volumes");
 /** See `worker/network/dns/dns-main.ts`. */
 export const DNS_SERVER = join(BUNDLE, "worker", "network", "dns", "dns-main.js");
 /** See `worker/volumes/fence/renewer/renewer-main.ts`. */

@@ -7,6 +7,7 @@ import { basename, dirname, join } from "node:path";
 
 import { pingEngine } from "../provision/engine-api.mjs";
 import { isAlive, sendSignal, startTicks } from "../provision/processes.mjs";
+import { REMOVE_UNFINISHED_VOLUMES } from "./built-programs.js";
 import { dockerFirewallFlags } from "./firewall.js";
 import { type Argv, commandInHost, type HostContext } from "./host-command.js";
 import type { HostSettings, LiveRestore } from "./host-settings.js";
@@ -14,7 +15,7 @@ import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
 import { processesOfHost, type ProcessInfo } from "./processes.js";
-import { launchDaemon, SYSTEM_PATH } from "./run-program.js";
+import { launchDaemon, runProgram, SYSTEM_PATH } from "./run-program.js";
 
 export const DAEMONS = ["skepd", "dockerd"] as const;
 export type DaemonName = (typeof DAEMONS)[number];
@@ -137,6 +138,8 @@ export class HostDaemons {
     await this.#waitForContainerdExit(wait);
     for (const path of STALE_PID_FILES)
       rmSync(`/proc/${this.#target.pid}/root/${path}`, { force: true });
+    const script = ["sh", REMOVE_UNFINISHED_VOLUMES, this.#host.dockerData] as const;
+    await runProgram(commandInHost(this.#target, script), { signal: wait.signal });
   }
 
   /**

@@ -73,8 +73,9 @@ export class VolumeEngine {
   }
 
   /**
-   * The engine does not sync the options of a volume. Without them, it would mount an empty directory after a
-   * power cut. Where `skepd` cannot see the engine's folder, all file systems are synced.
+   * The engine does not sync the options of a volume. A power cut before this call can leave their file empty.
+   * The engine then starts only after `deploy/debian/remove-unfinished-volumes` has removed the volume.
+   * Where `skepd` cannot see the engine's folder, all file systems are synced.
    */
   async syncVolume({ Mountpoint }: EngineVolume): Promise<void> {
     const folder = dirname(Mountpoint);

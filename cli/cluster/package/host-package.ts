@@ -96,7 +96,7 @@ function installedFiles({ architecture, bundle, format, runtime }: PackageOption
     files.set(`usr/bin/${name}`, { kind: "link", target: `../lib/skep/dist/bundle/${path}` });
   add(`${LIBRARY}/node`, runtime.program, "program");
   add(`${LIBRARY}/NODE-LICENSE`, runtime.license);
-  for (const script of ["leave-cluster", "restart-delay"])
+  for (const script of ["leave-cluster", "remove-unfinished-volumes", "restart-delay"])
     add(`${LIBRARY}/${script}`, systemFile(bundle, script), "program");
   const units = format === "deb" ? "lib/systemd/system" : "usr/lib/systemd/system";
   for (const unit of ["skepd.service", "skepd.socket", "run-skep_tasks.mount"])

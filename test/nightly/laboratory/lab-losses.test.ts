@@ -40,13 +40,27 @@ for (const data of ["ext4", "xfs"] as const)
   describeWithLab(`a host with ${data}`, () => {
     const cluster = useOwnLab({ hosts: 1, data });
 
+    const onDisk = (script: string): Promise<string> =>
+      runProgram(cluster.lab.commandFor("host1", ["sh", "-ec", `cd /run/disk; ${script}`]));
+
     test("keeps only what was synced when its power is cut", async () => {
       const { lab } = cluster;
-      const onDisk = (script: string): Promise<string> =>
-        runProgram(lab.commandFor("host1", ["sh", "-ec", `cd /run/disk; ${script}`]));
       await onDisk("echo synced > file; sync file .; echo cached 1<> file");
       await lab.cutPower(["host1"]);
       await lab.on("host1");
       expect(await onDisk("cat file")).toBe("synced\n");
+    });
+
+    test("starts its engine after a power cut has lost the options of a new volume", async () => {
+      const { lab } = cluster;
+      const volume = `docker --host unix://${lab.host("host1").dockerSocket} volume`;
+      const create = `${volume} create --opt type=tmpfs --opt device=tmpfs`;
+      // A sync of another file writes the journal, which has the name of the options' file.
+      await onDisk(`${create} old; sync -f .; ${create} new; echo other > file; sync file`);
+      await lab.cutPower(["host1"]);
+      await lab.on("host1");
+      expect(await onDisk(`${volume} ls --quiet`)).toBe("old\n");
+      const again = `${create} --label try=2 new; ${volume} inspect --format '{{.Labels}}' new`;
+      expect(await onDisk(again)).toBe("new\nmap[try:2]\n");
     });
   });

@@ -52,6 +52,18 @@ skep network create --driver overlay back
 skep service create --name web --network back --publish 8080:80 --secret source=word,uid=1000 \\
   --mount type=volume,source=data,target=/data --stop-grace-period 1s ${IMAGE} sh -c "$1"`;
 
+/** Leaves the options of a new volume empty, as a power failure can. The argument is Docker's data root. */
+const RESTART_WITH_EMPTY_OPTIONS = `set -e
+docker volume create --opt type=tmpfs --opt device=tmpfs unfinished
+systemctl stop docker.socket docker
+truncate --no-create --size 0 "$1/volumes/unfinished/opts.json"
+systemctl start docker`;
+/** Without `reset-failed`, systemd would refuse Docker's fourth start within a minute. */
+const MOVE_DATA_ROOT = `set -e
+printf '{ "data-root": "%s" }' "$1" >/etc/docker/daemon.json
+systemctl reset-failed docker
+systemctl restart docker`;
+
 const ROLES = ["manager", "manager", "manager", "worker"];
 
 describeIf("the Debian package", PrivateSystem.obstacle, () => {
@@ -164,6 +176,21 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       await eventuallyPasses(async () => expect(await page()).toMatch(PAGE));
       expect(await page()).not.toBe(first);
       expect(await shell("journalctl --unit skepd | grep -E 'EPERM|EROFS|Warning' || :")).toBe("");
+    });
+
+    test("Docker starts after a power failure has lost the options of a volume", async () => {
+      const host = await bootForTest();
+      const run = (script: string, argument = ""): Promise<string> =>
+        host.program("sh").output(["-c", script, "sh", argument]);
+      copyFileSync(path, join(host.share, basename(path)));
+      await run(`dpkg --install ${file}`);
+      await host.startDocker();
+      await run(RESTART_WITH_EMPTY_OPTIONS, "/var/lib/docker");
+      expect(await run("docker volume ls --quiet")).toBe("");
+
+      await run(MOVE_DATA_ROOT, "/var/lib/docker/moved");
+      await run(RESTART_WITH_EMPTY_OPTIONS, "/var/lib/docker/moved");
+      expect(await run("docker volume ls --quiet")).toBe("");
     });
 
     test("four fresh hosts form a cluster from their user-data", async () => {
