@@ -97,4 +97,14 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
     kind: "fix",
     summary: "The archive's backup no longer fails just after a change of the primary.",
   },
+  {
+    id: "diverged-standby",
+    kind: "fix",
+    summary: "A former primary that was stopped during its crash recovery returns as a standby.",
+  },
+  {
+    id: "promoted-first",
+    kind: "fix",
+    summary: "Clients no longer reach an elected member before it is promoted.",
+  },
 ];

@@ -2,12 +2,13 @@
 // The first test creates the database.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, beforeAll, describe, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
-import { APPLICATION, askAsApplication } from "../../postgres/application.js";
+import { APPLICATION, askAsApplication, inApplication } from "../../postgres/application.js";
 import { type Member, RunningDatabase } from "../../postgres/running-database.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
@@ -18,6 +19,18 @@ const services = {
   db: on("worker"),
   "db-etcd": on("worker"),
 };
+
+/** This file precedes `db-fence` in the PATH, and holds the promotion until it is removed. */
+const SLOW_FENCE = "/usr/lib/postgresql/17/bin/db-fence";
+const INSTALL_SLOW_FENCE = `cat > ${SLOW_FENCE} << 'END'
+#!/bin/sh
+touch /tmp/elected
+while [ -e ${SLOW_FENCE} ]; do sleep 0.1; done
+exec /usr/local/bin/db-fence
+END
+chmod +x ${SLOW_FENCE}`;
+/** In this time, a claim of the role would reach every host. */
+const CLAIM_MS = 3_000;
 
 describeWithLab("the database", () => {
   const cluster = useOwnLab({ hosts: 5, managers: 1 });
@@ -126,6 +139,22 @@ describeWithLab("the database", () => {
       writeFileSync(mark, "");
       rmSync(join(volume, "postgres/global"), { recursive: true });
       await cluster.lab.on(member.host);
+    });
+
+    test("after a slow promotion, during which no client reaches the elected member", async () => {
+      const { host, name, task } = await standby();
+      const exec = ["exec", "--user=root", task.Status.ContainerStatus!.ContainerID!, "sh", "-c"];
+      const asRoot = (script: string) => cluster.engineOn(host).output([...exec, script]);
+      await asRoot(INSTALL_SLOW_FENCE);
+      const switchover = ["patronictl", "switchover", "--force", `--candidate=${name}`];
+      const switching = database.run(["exec", task.ID, "--", ...switchover]);
+      await eventuallyPasses(() => asRoot("test -e /tmp/elected"));
+      await sleep(CLAIM_MS);
+      const client = await inApplication(database, "psql", "-Atc", "select pg_is_in_recovery()");
+      await asRoot(`rm ${SLOW_FENCE}`);
+      await switching;
+      expect(client.stdout + client.stderr).toContain("Connection refused");
+      expect((await database.primary()).name).toBe(name);
     });
 
     test("after Skep has given up a primary that still runs", async () => {
