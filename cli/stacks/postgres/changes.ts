@@ -105,6 +105,6 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
   {
     id: "promoted-first",
     kind: "fix",
-    summary: "Clients no longer reach an elected member before it is promoted.",
+    summary: "Clients no longer reach an elected member before its promotion begins.",
   },
 ];
