@@ -7,7 +7,7 @@ import { DatabaseError, Pool } from "pg";
 /** A host without power refuses nothing, so only a time limit ends an attempt to reach it. */
 const CONNECT_LIMIT_MS = 1_000;
 const RETRY_FOR_MS = 15_000;
-/** The pause doubles, because each attempt logs in anew, and that load would delay the promotion of the next primary. */
+/** The pause doubles, because each attempt logs in anew, and that load would slow down a promotion that has begun. */
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 1_600;
 /** SQLSTATE of a broken connection, of a server that starts or stops, and of a former primary. */
