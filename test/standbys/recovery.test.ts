@@ -58,7 +58,7 @@ describe("the next standby after a takeover", () => {
 
   test("does not wait long for services that are not ready", async () => {
     const site = await startingSlowly();
-    await site.world.pass(17);
+    await site.world.pass(30);
     expect(site.world.running).toEqual([]);
     expect(site.standby()).toBe("n3");
   });

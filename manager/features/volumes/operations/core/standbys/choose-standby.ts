@@ -64,7 +64,7 @@ export function hasSnapshots(node: Node, { key }: Volume): boolean {
 }
 
 /** After a switch, the former primary has one, and lacks nothing. Other nodes may have snapshots of any age. */
-function hasMomentOfCurrentCopy(node: Node, volume: Volume): boolean {
+export function hasMomentOfCurrentCopy(node: Node, volume: Volume): boolean {
   const copyId = replicationReport(node, volume.key)?.Received?.CopyID;
   return copyId !== undefined && copyId === currentCopy(volume)?.id;
 }

@@ -14,7 +14,6 @@ import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awa
 import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import {
   isPooled,
-  replicationReport,
   setOf,
   type StandbyVolume,
 } from "../../../../../scheduling/volumes/core/lookup/standby-sets.js";
@@ -33,6 +32,7 @@ import { askPrimary, untilAnswered } from "./ask-primary.js";
 import {
   candidates,
   chooseStandby,
+  hasMomentOfCurrentCopy,
   hasSnapshots,
   isInMaintenance,
   standbyRefusal,
@@ -42,7 +42,7 @@ import {
 const MAINTENANCE_MS = 5 * MINUTE_MS;
 /** An update that starts its tasks first takes room for about so long. */
 const UNFIT_MS = MINUTE_MS;
-/** The next standby waits for the services at most this long after a takeover has begun. */
+/** The next standby waits for the services at most this long after their copies were replaced. */
 const START_MS = 30 * SECOND_MS;
 /** The start or end of any task can change where the services fit, but the search is too costly to repeat after each. */
 const RECHECK_MS = 15 * SECOND_MS;
@@ -124,22 +124,23 @@ function mainStandby({ pooled, set, view }: SetInput): Node | undefined {
 
 function chooseFirst(input: SetInput): Step {
   const { pooled, set, view } = input;
-  if (isStartingAfterTakeover(input)) return UNTIL_STARTED;
   const node = chooseStandby(view, set);
   if (node === undefined) return IDLE;
+  // After a move, the former primary has the last round, so it can protect the set at once.
+  const needsTransfer = !pooled.every((volume) => hasMomentOfCurrentCopy(node, volume));
+  if (needsTransfer && isStartingOnNewCopies(input)) return UNTIL_STARTED;
   const needsFullTransfer = !pooled.some((volume) => hasSnapshots(node, volume));
   const wait = needsFullTransfer ? awaitReturn(input) : undefined;
   return wait ?? change({ volumes: pooled.map((volume) => withNode(input, volume, node)) });
 }
 
-/** Visitors wait for this start. A transfer of all content, and the freezes of the rounds, would slow it down. */
-function isStartingAfterTakeover({ atMs, pooled, primary, view }: SetInput): boolean {
-  const takenOver = pooled.filter((volume) => {
-    const origin = currentCopy(volume)?.origin;
+/** Visitors wait for this start. A transfer, and the freezes of the rounds, would slow it down. */
+function isStartingOnNewCopies({ atMs, pooled, primary, view }: SetInput): boolean {
+  const replaced = pooled.filter(({ copies }) =>
     // The clock of another leader may have been ahead.
-    return origin?.momentMs !== undefined && Math.abs(atMs - origin.atMs) < START_MS;
-  });
-  return slotsOf(view, takenOver).some(
+    copies.some(({ replacedAtMs = -Infinity }) => Math.abs(atMs - replacedAtMs) < START_MS),
+  );
+  return slotsOf(view, replaced).some(
     (user) => !tasksOfUser(view, user).some((task) => task.nodeId === primary.id && isReady(task)),
   );
 }
@@ -198,9 +199,7 @@ function changeTo(input: SetInput, next: Node): Step {
       change({ volumes: leaving.map((volume) => withNext(volume, undefined)) })
     );
 
-  const hasArrived = (volume: Volume): boolean =>
-    replicationReport(next, volume.key)?.Received?.CopyID === currentCopy(volume)?.id;
-  if (!leaving.every(hasArrived)) return IDLE;
+  if (!leaving.every((volume) => hasMomentOfCurrentCopy(next, volume))) return IDLE;
   // The report may be from an earlier time as a standby, so a round proves that the moment is recent.
   const keys = leaving.map(({ key }) => key);
   const round = orderEffect(primary.id, { kind: "round", receiverId: next.id, keys });
