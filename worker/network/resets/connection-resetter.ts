@@ -24,6 +24,7 @@ import {
   hasConnections,
   OPEN_STATES,
   parseFlows,
+  possibleClients,
   socketFilter,
   statesToDelete,
 } from "./core/dead-connections.js";
@@ -102,7 +103,8 @@ export class ConnectionResetter {
   #resetGone(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    const { networks = [], ports = [] } = this.#state ?? {};
+    if (this.#state === undefined) return;
+    const { networks, ports } = this.#state;
     const endpoints = networks
       .flatMap((network) => network.endpoints)
       .filter(({ node }) => node !== "down");
@@ -113,7 +115,7 @@ export class ConnectionResetter {
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
     const ofPorts = gone.filter(({ isIngress }) => isIngress).map(({ address }) => address);
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
-    const clientPids = ofClients.length === 0 ? [] : [...this.#options.pids().values()];
+    const clientPids = this.#pidsOf(possibleClients(this.#state, ofClients));
     this.#inBackground([
       this.#destroySockets([], ofRouter),
       this.#resetPublished(isPublished ? ofPorts : []),
@@ -123,16 +125,20 @@ export class ConnectionResetter {
 
   #resetDemoted({ aliased, published, routed }: FormerPrimaries): void {
     this.#inBackground([
-      ...aliased.flatMap((connections) => {
-        const pids = this.#options.pids();
-        return connections.clients
-          .map((taskId) => pids.get(taskId))
-          .filter((pid) => pid !== undefined)
-          .map((pid) => this.#resetAliased(namespaceOf(pid), connections));
-      }),
+      ...aliased.flatMap((connections) =>
+        this.#pidsOf(connections.clients).map((pid) =>
+          this.#resetAliased(namespaceOf(pid), connections),
+        ),
+      ),
       this.#resetPublished(published),
       this.#destroySockets([], routed),
     ]);
+  }
+
+  /** Leaves out the tasks that do not run on this host. */
+  #pidsOf(taskIds: Iterable<TaskId>): number[] {
+    const pids = this.#options.pids();
+    return [...taskIds].map((taskId) => pids.get(taskId)).filter((pid) => pid !== undefined);
   }
 
   #inBackground(resets: readonly Promise<void>[]): void {

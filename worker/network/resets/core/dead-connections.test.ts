@@ -5,6 +5,7 @@ import {
   goneAddresses,
   hasConnections,
   parseFlows,
+  possibleClients,
   socketFilter,
   statesToDelete,
 } from "./dead-connections.js";
@@ -29,7 +30,19 @@ test.each([
   ["what serves does not", undefined, [SERVING], []],
 ] as const)("%s", (_, before, after, due) => {
   const gone = goneAddresses(before && stateWith(...before), stateWith(...after));
-  expect(gone).toEqual(due.map((how) => ({ address: "10.0.0.2", how, isIngress: false })));
+  expect(gone).toEqual(
+    due.map((how) => ({ networkId: "n", address: "10.0.0.2", how, isIngress: false })),
+  );
+});
+
+test("only the tasks on the network of a gone address can be its clients", () => {
+  const networks = [
+    { networkId: "n", endpoints: [{ taskId: "neighbour" }, { taskId: "on both", node: "down" }] },
+    { networkId: "other", endpoints: [{ taskId: "stranger" }, { taskId: "on both" }] },
+  ];
+  const gone = goneAddresses(stateWith(SERVING), stateWith());
+  const clients = possibleClients({ networks } as unknown as NodeNetworks, gone);
+  expect([...clients]).toEqual(["neighbour", "on both"]);
 });
 
 test("only open connections whose destination was translated are flows", () => {

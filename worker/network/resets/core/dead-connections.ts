@@ -1,4 +1,5 @@
 /** Which TCP connections lead to tasks that are gone, from the listings of `ss` and `conntrack`. */
+import type { TaskId } from "../../../../shared/model/ids.js";
 import {
   type Endpoint,
   isIpv6,
@@ -6,6 +7,7 @@ import {
 } from "../../../../shared/model/node-networks.js";
 
 export interface GoneAddress {
+  readonly networkId: string;
   readonly address: string;
   /** `ended`: its own kernel has usually closed its connections. `stopping`: it is about to. `down`: nothing will. */
   readonly how: "ended" | "stopping" | "down";
@@ -34,6 +36,7 @@ export function goneAddresses(
         const endpoint = now.get(address);
         if (endpoint !== undefined && endpoint.node !== "down") continue;
         gone.push({
+          networkId,
           address,
           how: howGone(endpoint),
           isIngress: kind === "ingress",
@@ -42,6 +45,16 @@ export function goneAddresses(
       }
   }
   return gone;
+}
+
+/** Only tasks on the network of an address can be connected to it. The search in a task's namespace takes two programs. */
+export function possibleClients(
+  { networks }: NodeNetworks,
+  gone: readonly GoneAddress[],
+): ReadonlySet<TaskId> {
+  const networkIds = new Set(gone.map(({ networkId }) => networkId));
+  const shared = networks.filter(({ networkId }) => networkIds.has(networkId));
+  return new Set(shared.flatMap(({ endpoints }) => endpoints.map(({ taskId }) => taskId)));
 }
 
 function howGone(endpoint: Endpoint | undefined): GoneAddress["how"] {
