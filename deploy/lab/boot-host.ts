@@ -29,6 +29,7 @@ export async function bootHost(
 ): Promise<HostDaemons> {
   cgroups.create(host.name);
   if (settings.memory > 0) cgroups.limit(host.name, settings.memory * MIB);
+  if (settings.hasEngineWeight) cgroups.raiseEngineWeight(host.name);
   const pid = await startInitProcess(dir, host.name, cgroups, wait);
   const target = { host: host.name, pid, cgroups };
   await connectHost(switchPid, host, pid, wait.signal);

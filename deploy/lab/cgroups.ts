@@ -5,6 +5,7 @@
  *
  * With cgroup v1, daemons are only in the hierarchies of the freezer and of the host's limits, whereas
  * engines put containers into all hierarchies. With v2 there is only one.
+ * An engine with a raised CPU weight also has a group beside that of the laboratory.
  */
 import {
   existsSync,
@@ -21,6 +22,8 @@ import { pollUntil, type WaitOptions } from "./poll-until.js";
 
 /** The containers of one host get as many CPU shares as its two daemons have. */
 const CONTAINER_SHARES = 2 * 1024;
+/** On a real host, the system's services have twice the weight of the tasks. */
+const ENGINE_SHARES = 2 * CONTAINER_SHARES;
 /** A fork bomb on each of several hosts leaves the machine most of its 32,768 pids. */
 const LIMITED_HOST_PIDS = 4_096;
 
@@ -79,10 +82,15 @@ export class LabCgroups {
    * together (autogroups, sched(7)), and servers in containers starve on a busy machine.
    */
   raiseContainerWeight(hosts: number): void {
-    const cpu = this.#mounts.all.find((path) => existsSync(join(path, "cpu.shares")));
-    if (cpu === undefined) return;
-    mkdirSync(join(cpu, this.#name), { recursive: true });
-    writeFileSync(join(cpu, this.#name, "cpu.shares"), String(hosts * CONTAINER_SHARES));
+    this.#setShares(this.#name, hosts * CONTAINER_SHARES);
+  }
+
+  /**
+   * A few busy tasks get the shares of all containers, and would starve an engine that starts a task.
+   * The first call must precede the host's boot. It has no effect with cgroup v2.
+   */
+  raiseEngineWeight(host: string): void {
+    this.#setShares(this.#engineGroup(host), ENGINE_SHARES);
   }
 
   /**
@@ -101,11 +109,12 @@ export class LabCgroups {
 
   /** The beginning of a command line whose remainder runs among the host's daemons. */
   joinCommand(host: string): readonly [string, ...string[]] {
-    const joins = this.#mounts.all
-      .map((path) => join(path, this.#name, host, "daemons", "cgroup.procs"))
-      .filter((file) => existsSync(file))
-      .map((file) => `echo $$ > '${file}'`);
-    return ["sh", "-c", [...joins, 'exec "$@"'].join(" && "), "sh"];
+    return this.#joinCommand(join(this.#name, host, "daemons"));
+  }
+
+  /** The beginning of a command line whose remainder has the CPU weight of the host's engine. */
+  joinEngineCommand(host: string): readonly [string, ...string[]] {
+    return this.#joinCommand(this.#engineGroup(host));
   }
 
   /** Value for the engine's `--cgroup-parent`. */
@@ -165,11 +174,43 @@ export class LabCgroups {
    */
   async remove(part: LabPart, wait: WaitOptions): Promise<void> {
     const tops = this.#mounts.all.map((path) => join(path, this.#name, ...part));
+    if (part.length === 0) tops.push(...this.#engineFolders());
     // The kernel reports a group as empty only some time after its last process was killed.
     await pollUntil(`the control groups ${this.#name} to be empty`, wait, () => {
       for (const folder of tops.flatMap(foldersBelow).reverse()) tryRemove(folder);
       return tops.some((top) => existsSync(top)) ? undefined : "gone";
     });
+  }
+
+  #joinCommand(group: string): readonly [string, ...string[]] {
+    const joins = this.#mounts.all
+      .map((path) => join(path, group, "cgroup.procs"))
+      .filter((file) => existsSync(file))
+      .map((file) => `echo $$ > '${file}'`);
+    return ["sh", "-c", [...joins, 'exec "$@"'].join(" && "), "sh"];
+  }
+
+  /** Undefined with cgroup v2. */
+  get #cpuHierarchy(): string | undefined {
+    return this.#mounts.all.find((path) => existsSync(join(path, "cpu.shares")));
+  }
+
+  #setShares(group: string, shares: number): void {
+    const cpu = this.#cpuHierarchy;
+    if (cpu === undefined) return;
+    mkdirSync(join(cpu, group), { recursive: true });
+    writeFileSync(join(cpu, group, "cpu.shares"), String(shares));
+  }
+
+  #engineGroup(host: string): string {
+    return `${this.#name}-engine-${host}`;
+  }
+
+  #engineFolders(): string[] {
+    const cpu = this.#cpuHierarchy;
+    if (cpu === undefined) return [];
+    const names = readdirSync(cpu).filter((name) => name.startsWith(this.#engineGroup("")));
+    return names.map((name) => join(cpu, name));
   }
 
   /** @returns the host's group in the hierarchy of this controller */

@@ -52,6 +52,7 @@ export class HostDaemons {
         logPath: host.dockerLog,
         socket: host.dockerSocket,
         command: [
+          ...target.cgroups.joinEngineCommand(host.name),
           ...dockerdCommand(host, target.cgroups.containerParent(host.name)),
           ...(hasLiveRestore(host, liveRestore) ? ["--live-restore"] : []),
           ...dockerFirewallFlags(firewall),

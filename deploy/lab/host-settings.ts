@@ -49,6 +49,8 @@ export interface HostSettings {
   readonly memory: number;
   /** The cluster does not trust the hosts' range, as if it were the internet. */
   readonly untrusted: boolean;
+  /** The engines get more CPU time than the tasks, as on a real host. `skepd` then needs the weight of its unit too. */
+  readonly hasEngineWeight: boolean;
   /** The program of `skepd`, to run another release. */
   readonly skepd: string;
 }
@@ -63,6 +65,7 @@ export const DEFAULT_SETTINGS: HostSettings = {
   dataSize: 16,
   memory: 0,
   untrusted: false,
+  hasEngineWeight: false,
   skepd: SKEPD,
 };
 

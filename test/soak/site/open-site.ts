@@ -29,7 +29,12 @@ import { type Laptop, Operator } from "./operator.js";
 import { LAPTOP, type Site } from "./site.js";
 import { deployWords, OFFLINE_FILE, STACKS } from "./stacks.js";
 
-export const LAB_SETTINGS = { hosts: HOSTS.length + 1, data: "ext4", memory: 2_048 } as const;
+export const LAB_SETTINGS = {
+  hosts: HOSTS.length + 1,
+  data: "ext4",
+  memory: 2_048,
+  hasEngineWeight: true,
+} as const;
 
 interface Surroundings {
   readonly lab: Laboratory;
