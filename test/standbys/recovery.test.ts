@@ -6,7 +6,7 @@ import { recoveryOf } from "../../manager/features/volumes/operations/core/repla
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
-import type { NodeId } from "../../shared/model/ids.js";
+import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
 import { adviceIn, runAdvice } from "../setup/advice.js";
@@ -54,6 +54,17 @@ describe("the next standby after a takeover", () => {
     site.world.startsSlowlyOn = undefined;
     await site.world.pass(2);
     expect(site.standby()).toBe("n3");
+  });
+
+  test("does not wait for a job", async () => {
+    const site = await written();
+    const { world } = site;
+    const { frame, id: serviceId, revision } = world.view.service("web" as ServiceId)!;
+    const Mode = { ReplicatedJob: { TotalCompletions: 1 } };
+    await world.apply({ kind: "update-service", serviceId, revision, frame: { ...frame, Mode } });
+    await site.lose("n1");
+    await world.pass(20);
+    expect([world.running, site.standby()]).toEqual([["db on n2"], "n3"]);
   });
 
   test("does not wait long for services that are not ready", async () => {

@@ -4,7 +4,7 @@
  */
 import { MINUTE_MS, NS_PER_MS } from "../../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
-import { isJob, serviceName } from "../../../../../../shared/model/service.js";
+import { serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import {
@@ -21,6 +21,7 @@ import { describeUnfinished, end } from "../backup-log/ending.js";
 import {
   copyOfPart,
   findCopy,
+  keepsRunning,
   liveNodeOf,
   reportsCopy,
   slotsOf,
@@ -143,7 +144,7 @@ function stateOfSlot(
   { nodeId, sequence }: Replaced,
 ): StartState {
   const { service } = user;
-  if (isJob(service.frame) || service.schedule) return UNUSED;
+  if (!keepsRunning(service)) return UNUSED;
   const slot = typeof user.slot === "number" ? user.slot : nodeId;
   const name = `service ${serviceName(service.frame)}`;
   const tasks = tasksOfUser(view, { service, slot });

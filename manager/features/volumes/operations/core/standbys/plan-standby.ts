@@ -8,7 +8,7 @@ import { preferring } from "../../../../../../shared/core/choose.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { isDown, type Node, nodeHostname } from "../../../../../../shared/model/node.js";
 import { isReady } from "../../../../../../shared/model/task.js";
-import type { Standby, Volume } from "../../../../../../shared/records/volume.js";
+import type { Standby, Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
 import { operationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
@@ -26,7 +26,7 @@ import {
   currentNode,
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { homeOf, slotsOf, tasksOfUser } from "../copies.js";
+import { homeOf, keepsRunning, slotsOf, tasksOfUser } from "../copies.js";
 import { change, orderEffect, type Step, type VolumePlanningInput } from "../step.js";
 import { askPrimary, untilAnswered } from "./ask-primary.js";
 import {
@@ -138,11 +138,19 @@ function chooseFirst(input: SetInput): Step {
 function isStartingOnNewCopies({ atMs, pooled, primary, view }: SetInput): boolean {
   const replaced = pooled.filter(({ copies }) =>
     // The clock of another leader may have been ahead.
-    copies.some(({ replacedAtMs = -Infinity }) => Math.abs(atMs - replacedAtMs) < START_MS),
+    copies.some((copy) => Math.abs(atMs - replacementTimeMs(copy)) < START_MS),
   );
-  return slotsOf(view, replaced).some(
+  const awaited = slotsOf(view, replaced).filter(({ service }) => keepsRunning(service));
+  return awaited.some(
     (user) => !tasksOfUser(view, user).some((task) => task.nodeId === primary.id && isReady(task)),
   );
+}
+
+/** A lost copy may have left the record, so the time at which an operation has begun to build the current one counts too. */
+function replacementTimeMs({ origin, replacedAtMs, role, snapshot }: VolumeCopy): number {
+  if (role === "current") return origin.operationId === undefined ? -Infinity : origin.atMs;
+  // The snapshot of a release has such a time too, although nothing has replaced it.
+  return snapshot === undefined ? (replacedAtMs ?? -Infinity) : -Infinity;
 }
 
 /** Waits for a node with snapshots of the set whose maintenance has just begun. */
