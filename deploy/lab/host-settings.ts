@@ -49,7 +49,7 @@ export interface HostSettings {
   readonly memory: number;
   /** The cluster does not trust the hosts' range, as if it were the internet. */
   readonly untrusted: boolean;
-  /** The engines get more CPU time than the tasks, as on a real host. `skepd` then needs the weight of its unit too. */
+  /** The engines get more CPU weight, because a real host prefers them to its tasks. `skepd` then needs the weight of its unit too. */
   readonly hasEngineWeight: boolean;
   /** The program of `skepd`, to run another release. */
   readonly skepd: string;
