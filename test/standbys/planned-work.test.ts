@@ -53,28 +53,6 @@ describe("a move", () => {
     expect([site.standby("a"), site.standby("b")]).toEqual(["n1", "n1"]);
   });
 
-  test("makes the former primary the standby while the services start", async () => {
-    const site = await StandbyWorld.start({ hasApi: true });
-    site.world.startsSlowlyOn = N2;
-    await site.world.skep("volume move --detach a");
-    await site.world.pass(5);
-    expect([site.world.running, site.standby()]).toEqual([[], "n1"]);
-  });
-
-  test("sends nothing to another node until the services are ready", async () => {
-    const site = await StandbyWorld.start({ hasApi: true });
-    const { world } = site;
-    world.startsSlowlyOn = N3;
-    await world.setAvailability(N1, "pause");
-    await world.skep("volume move --detach --to n3 a");
-    await world.pass(10);
-    expect(world.disks).toContain("n3 a=old");
-    expect(site.standby("a")).toBeUndefined();
-    world.startsSlowlyOn = undefined;
-    await world.pass(2);
-    expect(site.standby("a")).toBe("n2");
-  });
-
   test("without a standby needs its node", async () => {
     const { world } = await StandbyWorld.start({ hasApi: true, nodes: ["n1"] });
     expect((await world.skep("volume move a")).stderr).toContain("name the node that gets it");

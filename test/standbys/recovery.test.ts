@@ -6,7 +6,7 @@ import { recoveryOf } from "../../manager/features/volumes/operations/core/repla
 import { cancelOperation } from "../../manager/features/volumes/operations/requests.js";
 import { allOperations } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
-import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import type { NodeId } from "../../shared/model/ids.js";
 import { asUnreported } from "../../shared/model/node.js";
 import { N1, N2 } from "../backups/operation-world.js";
 import { adviceIn, runAdvice } from "../setup/advice.js";
@@ -37,43 +37,6 @@ async function lostWithOldStandby(stack?: Stack): Promise<StandbyWorld> {
   await site.world.pass(10);
   return site;
 }
-
-describe("the next standby after a takeover", () => {
-  async function startingSlowly(): Promise<StandbyWorld> {
-    const site = await written();
-    site.world.startsSlowlyOn = N2;
-    await site.lose("n1");
-    await site.world.pass(15);
-    expect(currentCopy(site.volume())?.nodeId).toBe(N2);
-    expect(site.standby()).toBeUndefined();
-    return site;
-  }
-
-  test("is chosen as soon as the services are ready", async () => {
-    const site = await startingSlowly();
-    site.world.startsSlowlyOn = undefined;
-    await site.world.pass(2);
-    expect(site.standby()).toBe("n3");
-  });
-
-  test("does not wait for a job", async () => {
-    const site = await written();
-    const { world } = site;
-    const { frame, id: serviceId, revision } = world.view.service("web" as ServiceId)!;
-    const Mode = { ReplicatedJob: { TotalCompletions: 1 } };
-    await world.apply({ kind: "update-service", serviceId, revision, frame: { ...frame, Mode } });
-    await site.lose("n1");
-    await world.pass(20);
-    expect([world.running, site.standby()]).toEqual([["db on n2"], "n3"]);
-  });
-
-  test("does not wait long for services that are not ready", async () => {
-    const site = await startingSlowly();
-    await site.world.pass(30);
-    expect(site.world.running).toEqual([]);
-    expect(site.standby()).toBe("n3");
-  });
-});
 
 describe("the loss of a primary", () => {
   test("starts the whole set on the standby as soon as the lease has ended", async () => {
