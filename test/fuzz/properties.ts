@@ -33,7 +33,10 @@ export const PROPERTIES: readonly ParserProperty[] = [
           const count = Math.floor(length / Math.max(1, repeated.length));
           return cpuTimeMs(() => parseOrRefuse(parser, start + repeated.repeat(count) + end));
         };
-        const longMs = timeMs(LENGTH);
+        const firstMs = timeMs(LENGTH);
+        if (firstMs < SHORT_TIME_MS) return;
+        // One measurement can include the collection of what other tests have left on the heap.
+        const longMs = Math.min(firstMs, timeMs(LENGTH));
         if (longMs < SHORT_TIME_MS) return;
         const shortMs = timeMs(LENGTH / 10);
         if (longMs > GROWTH_MAX * shortMs)
@@ -43,11 +46,11 @@ export const PROPERTIES: readonly ParserProperty[] = [
   },
 ];
 
-/** Not the time of a clock: other programs may use the processor. */
+/** Counts only this thread, because other programs and the threads of the garbage collector use the processor too. */
 function cpuTimeMs(work: () => void): number {
-  const before = process.cpuUsage();
+  const before = process.threadCpuUsage();
   work();
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.threadCpuUsage(before);
   return (user + system) / 1_000;
 }
 
