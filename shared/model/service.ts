@@ -86,6 +86,11 @@ export function isJob({ Mode: mode = {} }: ServiceFrame): boolean {
   return mode.ReplicatedJob !== undefined || mode.GlobalJob !== undefined;
 }
 
+/** Whether its tasks are meant to run until they are stopped: it is no job, and has no schedule. */
+export function keepsRunning({ frame, schedule }: Service): boolean {
+  return !isJob(frame) && schedule === undefined;
+}
+
 /** The name of a service; the API accepts none without one. */
 export function serviceName(frame: ServiceFrame): string {
   return frame.Name ?? "";

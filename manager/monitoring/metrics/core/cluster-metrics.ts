@@ -9,7 +9,7 @@ import {
   type Sample,
 } from "../../../../shared/metrics/core/metric.js";
 import { NODE_STATES } from "../../../../shared/model/node.js";
-import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { keepsRunning, type Service, serviceName } from "../../../../shared/model/service.js";
 import { OBSERVED_STATES } from "../../../../shared/model/task-state.js";
 import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
@@ -30,7 +30,7 @@ export interface LeaderFigures {
 export function clusterMetrics(figures: LeaderFigures | undefined): readonly Metric[] {
   const view = figures?.view;
   const services = view?.services() ?? [];
-  const longRunning = services.filter(({ frame, schedule }) => !isJob(frame) && !schedule);
+  const longRunning = services.filter(keepsRunning);
   const counts = view && longRunning.map((service) => ({ service, ...countTasks(view, service) }));
   return [
     gauge("skep_nodes", "Nodes by state.", view ? nodeSamples(view) : []),

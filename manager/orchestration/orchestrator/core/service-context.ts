@@ -20,7 +20,7 @@ import { primaryOf } from "../../../../shared/model/primary.js";
 import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
+import { isGlobal, keepsRunning, type Service } from "../../../../shared/model/service.js";
 import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
@@ -91,7 +91,7 @@ export class ServiceContext {
     this.service = service;
     this.time = time;
     this.#readySince = readySince;
-    this.#isJob = isJob(service.frame) || service.schedule !== undefined;
+    this.#isJob = !keepsRunning(service);
     this.#mayLeaveDirectories = mayLeaveDirectories(view, service);
   }
 

@@ -2,7 +2,6 @@
 import { MINUTE_MS } from "../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { isDown, type Node, nodeHostname } from "../../../../../shared/model/node.js";
-import { isJob, type Service } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import type { CopyName } from "../../../../../shared/model/volumes/volume-orders.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
@@ -104,10 +103,6 @@ export function slotsOf(view: StoreView, volumes: readonly Volume[]): readonly V
       user.service.frame.Mode?.Replicated === undefined ||
       tasksOfUser(view, user).some(({ desired }) => desired !== "remove"),
   );
-}
-
-export function keepsRunning({ frame, schedule }: Service): boolean {
-  return !isJob(frame) && schedule === undefined;
 }
 
 export function tasksOfUser(view: StoreView, { service, slot }: VolumeUser): readonly Task[] {

@@ -4,7 +4,7 @@
  * It stays if another service has written to them, because those writes may be the newer ones.
  */
 import { SECOND_MS } from "../../../../../../shared/core/time.js";
-import type { Service } from "../../../../../../shared/model/service.js";
+import { keepsRunning, type Service } from "../../../../../../shared/model/service.js";
 import type { Task } from "../../../../../../shared/model/task.js";
 import { writableVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
 import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
@@ -14,14 +14,7 @@ import { slotName } from "../../../../../scheduling/volumes/core/model/mounts.js
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { groupOf } from "../../../records/core/volume-group.js";
-import {
-  keepsRunning,
-  liveNodeOf,
-  reportsCopy,
-  slotsOf,
-  tasksOfUser,
-  volumeOf,
-} from "../copies.js";
+import { liveNodeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 import { roomRefusal } from "../nodes/service-fit.js";
 import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";

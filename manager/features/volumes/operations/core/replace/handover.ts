@@ -4,7 +4,7 @@
  */
 import { MINUTE_MS, NS_PER_MS } from "../../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../../shared/model/ids.js";
-import { serviceName } from "../../../../../../shared/model/service.js";
+import { keepsRunning, serviceName } from "../../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../../shared/model/task-state.js";
 import type { Part } from "../../../../../../shared/records/volume-operation.js";
 import {
@@ -21,7 +21,6 @@ import { describeUnfinished, end } from "../backup-log/ending.js";
 import {
   copyOfPart,
   findCopy,
-  keepsRunning,
   liveNodeOf,
   reportsCopy,
   slotsOf,

@@ -7,6 +7,7 @@
 import { preferring } from "../../../../../../shared/core/choose.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../../../shared/core/time.js";
 import { isDown, type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import { keepsRunning } from "../../../../../../shared/model/service.js";
 import { isReady } from "../../../../../../shared/model/task.js";
 import type { Standby, Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { waitUpTo } from "../../../../../leader/operations/core/step.js";
@@ -26,7 +27,7 @@ import {
   currentNode,
 } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { homeOf, keepsRunning, slotsOf, tasksOfUser } from "../copies.js";
+import { homeOf, slotsOf, tasksOfUser } from "../copies.js";
 import { change, orderEffect, type Step, type VolumePlanningInput } from "../step.js";
 import { askPrimary, untilAnswered } from "./ask-primary.js";
 import {
