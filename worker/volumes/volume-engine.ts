@@ -75,12 +75,10 @@ export class VolumeEngine {
   /**
    * The engine does not sync the options of a volume. A power cut before this call can leave their file empty.
    * The engine then starts only after `deploy/debian/remove-unfinished-volumes` has removed the volume.
-   * Where `skepd` cannot see the engine's folder, all file systems are synced.
    */
-  async syncVolume({ Mountpoint }: EngineVolume): Promise<void> {
+  syncVolume({ Mountpoint }: EngineVolume): Promise<void> {
     const folder = dirname(Mountpoint);
-    const paths = [join(folder, "opts.json"), folder, dirname(folder)];
-    await promisify(execFile)("sync", paths.every(existsSync) ? paths : []);
+    return syncPaths([join(folder, "opts.json"), folder, dirname(folder)]);
   }
 
   /** @throws FailedPreconditionError a container has it */
@@ -153,6 +151,17 @@ export class VolumeEngine {
     const query = { fromSrc: "-", repo, tag };
     const request = { method: "POST", path: "/images/create", query, body: EMPTY_TAR };
     await this.client.request(request, signal);
+  }
+}
+
+/** Syncs all file systems if a path is missing: it has just been removed, or `skepd` cannot see the engine's folder. */
+async function syncPaths(paths: readonly string[]): Promise<void> {
+  const run = promisify(execFile);
+  try {
+    await run("sync", paths);
+  } catch (error) {
+    if (paths.every(existsSync)) throw error;
+    await run("sync");
   }
 }
 

@@ -140,6 +140,16 @@ describeWithEngine("pooled copies", (socket) => {
       expect(existsSync(host.file)).toBe(true);
     });
 
+    test("leave no volume that could not be synced", async () => {
+      await using host = new PoolHost(socket);
+      const sync = vi.spyOn(VolumeEngine.prototype, "syncVolume");
+      onTestFinished(() => sync.mockRestore());
+      sync.mockRejectedValueOnce(new Error("spawn sync EAGAIN"));
+      await expect(host.create()).rejects.toThrow("EAGAIN");
+      await host.list.refresh(signal);
+      expect(detailOf(host, sync.mock.calls[0]![0].Name)).toBeUndefined();
+    });
+
     test("leave no subvolume if another copy has the name", async () => {
       await using host = new PoolHost(socket);
       const first = await host.create();

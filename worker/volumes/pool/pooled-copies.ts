@@ -240,7 +240,13 @@ export class PooledCopies {
     const wanted = { Name: name, Labels: { ...labels, [VOLUME_COPY_LABEL]: id }, Options };
     const volume = await engine.createVolume(wanted);
     if (volume.Options?.["o"] !== Options["o"]) throw new AlreadyExistsError("volume", name);
-    await engine.syncVolume(volume);
+    try {
+      await engine.syncVolume(volume);
+    } catch (error) {
+      // The next attempt would take the volume for a finished one.
+      await engine.removeVolume(name);
+      throw error;
+    }
     return volume;
   }
 
