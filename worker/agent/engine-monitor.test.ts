@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
@@ -140,7 +140,14 @@ test("waiting for the first response ends with it", async () => {
   expect(await answered).toBeLessThan(200);
 });
 
-test("an error that is not the engine's ends monitoring", async () => {
+test("after an error of the system, the engine is away until the next attempt", async () => {
+  vi.spyOn(engine, "list").mockRejectedValueOnce(new Error("spawn ENOMEM"));
+  begin();
+  await clock.advance(2 * SOON_MS);
+  expect(events).toEqual(["away: spawn ENOMEM", "resync", "answers"]);
+});
+
+test("a bug ends monitoring", async () => {
   const bug = new TypeError("a bug of ours");
   engine.describe = () => Promise.reject(bug);
   engine.events = () => {

@@ -9,7 +9,7 @@ import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import { retry } from "../../shared/async/retry.js";
 import { childController } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
-import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { isBug } from "../../shared/errors/bugs.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
@@ -67,13 +67,13 @@ export class EngineMonitor {
     signal.throwIfAborted();
   }
 
-  /** @throws the signal's reason once it is aborted, or any error that is not the engine's. */
+  /** @throws the signal's reason once it is aborted, or a bug. */
   async run(signal: AbortSignal): Promise<never> {
     const { clock, random } = this.#options;
     const onFailure = (cause: unknown): void => {
-      if (!(cause instanceof ClusterError)) throw cause;
+      if (isBug(cause)) throw cause;
       this.#lastCheckMs = clock.nowMs();
-      this.#setHealth({ kind: "away", reason: cause.message });
+      this.#setHealth({ kind: "away", reason: (cause as Error).message });
     };
     const options = { clock, random, firstMs: RETRY_MS, limitMs: RETRY_MS, onFailure };
     return await retry(() => this.#forwardEvents(signal), options, signal);

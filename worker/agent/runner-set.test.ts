@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";
@@ -294,5 +294,18 @@ test("a task whose preparation was interrupted is prepared to the end before it 
   await simulation.heal();
   expect(engine.actualState("web" as TaskId).kind).toBe("running");
   expect(steps).toEqual(["created", "connected"]);
+  await simulation.end();
+});
+
+test.each(["prepare", "start"])("%s is repeated after an error of the system", async (step) => {
+  const simulation = new Simulation(1);
+  await simulation.heal();
+  const { engine } = simulation;
+  const failing = vi.spyOn(engine, step as "start");
+  failing.mockRejectedValueOnce(new Error("spawn sync EAGAIN"));
+  simulation.order("web" as TaskId, "running");
+  await simulation.heal();
+  expect(failing).toHaveBeenCalledTimes(2);
+  expect(engine.actualState("web" as TaskId).kind).toBe("running");
   await simulation.end();
 });

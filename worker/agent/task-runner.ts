@@ -7,7 +7,6 @@
 import { type Failure, retry } from "../../shared/async/retry.js";
 import { childController } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
-import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import { describeFailedCheck } from "../../shared/model/container-health.js";
@@ -350,7 +349,6 @@ export class TaskRunner {
   #stepFailed(cause: unknown, delayMs: number): void {
     const { logger } = this.#ports;
     if (!(cause instanceof ClusterError)) {
-      if (!isBug(cause)) throw cause;
       logger.error({ taskId: this.taskId, error: cause, delayMs }, "task step failed, retrying");
       return;
     }

@@ -2,7 +2,7 @@
  * The socket of Skep's API for tasks: it is mounted wherever a stack mounts the engine's socket, so
  * that tools find the cluster. A process of its own holds it, see `api-socket-main.ts`.
  */
-import { chmod, chown, mkdir, rm, stat, symlink } from "node:fs/promises";
+import { chmod, chown, mkdir, readlink, rm, stat, symlink } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
 
 import { pause } from "../../shared/async/signals.js";
@@ -54,7 +54,11 @@ export class ApiSocket {
 
   /** Lets the process that an earlier `skepd` started forward to this one. */
   async resume(): Promise<void> {
-    if (await exists(this.#options.folder)) await this.#linkDaemon();
+    const { folder, logger } = this.#options;
+    if (!(await exists(folder))) return;
+    await this.#linkDaemon().catch((error: unknown) =>
+      logger.warn({ error }, "cannot link the socket of the API for tasks to this daemon"),
+    );
   }
 
   /**
@@ -98,8 +102,11 @@ export class ApiSocket {
 
   async #linkDaemon(): Promise<void> {
     const link = join(this.#options.folder, TARGET);
+    const target = resolve(this.#options.daemonSocket);
+    // On a full disk, the link could be removed but not written again.
+    if ((await readlink(link).catch(() => undefined)) === target) return;
     await rm(link, { force: true });
-    await symlink(resolve(this.#options.daemonSocket), link);
+    await symlink(target, link);
   }
 
   /** The same users may connect as to the engine's socket. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -238,6 +238,14 @@ test("nothing is removed while no manager answers", async () => {
   othersUse = 50;
   await round();
   expect(present.size).toBe(IMAGES.length);
+});
+
+test("an error of the system ends only the cleaning", async () => {
+  const failing = vi.fn(() => Promise.reject(new Error("EIO: i/o error")));
+  named = failing;
+  othersUse = 50;
+  await round();
+  expect(failing).toHaveBeenCalled();
 });
 
 test("images go too if the logs leave the disk just below the limit", async () => {

@@ -5,7 +5,6 @@
 import { DAY_MS, MINUTE_MS } from "../../shared/core/time.js";
 import type { DiskUsage } from "../../shared/docker-api/cluster-usage.js";
 import type { DiskDescription, DiskShortage } from "../../shared/docker-api/node-spec.js";
-import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -18,7 +17,7 @@ import type { StoredMap } from "./stored-map.js";
 export interface DiskCleaner {
   /** The cleaner is called only while the disk of one of these folders fills up. */
   folders(): readonly string[];
-  /** @returns how many things it has removed @throws ClusterError */
+  /** @returns how many things it has removed */
   clean(isEnough: () => Promise<boolean>, signal: AbortSignal): Promise<number>;
 }
 
@@ -121,7 +120,6 @@ export class DiskMonitor {
         removed += await cleaner.clean(isEnough, signal);
       } catch (error) {
         signal.throwIfAborted();
-        if (!(error instanceof ClusterError)) throw error;
         logger.warn({ error }, "the disk is filling up, and cleaning it has failed");
       }
     }

@@ -173,7 +173,7 @@ export class HostNetwork implements NetworkPlane {
       await this.#waitForRequest(WAIT_LIMIT_MS, signal);
     }
     await this.#tables.raiseLimits(this.#logger);
-    await kernel.useNftAlias(folder);
+    await kernel.useNftAlias(folder, this.#logger);
     const watching = { kernel, clock, signal };
     const onHint = (): void => {
       this.#checks.hintHost();

@@ -12,7 +12,6 @@ import type { Duplex } from "node:stream";
 
 import {
   AlreadyExistsError,
-  ClusterError,
   FailedPreconditionError,
   NotFoundError,
 } from "../../shared/errors/cluster-error.js";
@@ -103,8 +102,9 @@ export class VolumeCopies {
         await this.#moveData(from, to);
         await list.refresh(signal);
       } catch (error) {
-        if (error instanceof EngineUnavailableError || !(error instanceof ClusterError))
-          throw error;
+        signal.throwIfAborted();
+        if (error instanceof EngineUnavailableError) throw error;
+        // The leader's next order for this rename finishes it.
         logger.warn({ error, volume: from.Name }, "failed to finish the rename of a volume");
       }
     }

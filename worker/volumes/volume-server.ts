@@ -8,6 +8,7 @@ import type { Duplex } from "node:stream";
 import { retry } from "../../shared/async/retry.js";
 import { abortable, onAbort, whenAborted } from "../../shared/async/signals.js";
 import { EngineResponseError } from "../../shared/engine/engine-client.js";
+import { isBug } from "../../shared/errors/bugs.js";
 import {
   ClusterError,
   type ErrorCode,
@@ -96,13 +97,15 @@ export class VolumeServer {
 
   /** Resolves when `signal` aborts, which ends all transfers. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, content, copies, random } = this.#options;
+    const { clock, content, copies, logger, random } = this.#options;
     const options = {
       ...ENGINE_RETRY,
       clock,
       random,
-      onFailure: (cause: unknown): void => {
-        if (!(cause instanceof ClusterError)) throw cause;
+      onFailure: (error: unknown): void => {
+        if (isBug(error)) throw error;
+        if (!(error instanceof ClusterError))
+          logger.warn({ error }, "the clean-up of volumes failed, retrying");
       },
     };
     const clean = async (): Promise<void> => {

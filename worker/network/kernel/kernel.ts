@@ -6,6 +6,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import type { Logger } from "../../../shared/ports/logger.js";
 import type { IpRule, Routing } from "./core/host-routes.js";
 import type {
   FdbEntry,
@@ -79,10 +80,14 @@ export class Kernel {
 
   /**
    * From now on runs `nft` through a symlink in this folder, if `nft` is installed, so that
-   * monitors recognize our own changes.
+   * monitors recognize our own changes. Without the link, as on a full disk, these only cause further checks.
    */
-  async useNftAlias(folder: string): Promise<void> {
-    this.#nft = (await linkNft(folder, this.#env["PATH"] ?? "")) ?? this.#nft;
+  async useNftAlias(folder: string, logger: Logger): Promise<void> {
+    try {
+      this.#nft = (await linkNft(folder, this.#env["PATH"] ?? "")) ?? this.#nft;
+    } catch (error) {
+      logger.warn({ error }, "cannot create the link to nft");
+    }
   }
 
   /** @throws KernelRefusedError if any line failed */
@@ -192,14 +197,8 @@ export class Kernel {
     argv: readonly [string, ...string[]],
     signal: AbortSignal,
   ): AsyncIterable<string> {
-    const [program, ...args] = [...KILL_WITH_PARENT, ...this.#commandIn(argv)] as const;
-    const child = spawn(program, args, {
-      env: this.#env,
-      stdio: ["ignore", "pipe", "ignore"],
-      signal,
-      killSignal: "SIGKILL",
-    });
-    child.on("error", () => undefined); // aborted, or not installed: the output ends either way
+    const child = this.#spawnForOutput(argv, signal);
+    if (child === undefined) return;
     try {
       let rest = "";
       for await (const text of child.stdout.setEncoding("utf8") as AsyncIterable<string>) {
@@ -209,6 +208,26 @@ export class Kernel {
       }
     } finally {
       child.kill("SIGKILL");
+    }
+  }
+
+  /** @returns undefined if it cannot be started, for example for lack of memory */
+  #spawnForOutput(
+    argv: readonly [string, ...string[]],
+    signal: AbortSignal,
+  ): ChildProcessByStdio<null, Readable, null> | undefined {
+    const [program, ...args] = [...KILL_WITH_PARENT, ...this.#commandIn(argv)] as const;
+    try {
+      const child = spawn(program, args, {
+        env: this.#env,
+        stdio: ["ignore", "pipe", "ignore"],
+        signal,
+        killSignal: "SIGKILL",
+      });
+      child.on("error", () => undefined); // aborted, or not installed: the output ends either way
+      return child.pid === undefined ? undefined : child;
+    } catch {
+      return undefined;
     }
   }
 

@@ -48,9 +48,10 @@ export class ProcessSession {
 
   constructor(child: ChildProcessByStdio<Writable, null, Readable>) {
     this.#child = child;
+    // This comes first, because the next lines throw if no descriptors were left for the pipes.
+    for (const event of ["error", "close"] as const) child.on(event, () => this.#onExit());
     child.stderr.setEncoding("utf8").on("data", (text: string) => this.#read(text));
     child.stdin.on("error", () => undefined); // it ended before it read the input
-    for (const event of ["error", "close"] as const) child.on(event, () => this.#onExit());
     // Neither the process nor its pipes keep this process running.
     child.unref();
     for (const pipe of [child.stdin, child.stderr]) handleOf(pipe).unref();

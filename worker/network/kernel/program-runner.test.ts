@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
-import { ProgramRunner } from "./program-runner.js";
+import { ProgramRunner, SHELLS_MAX } from "./program-runner.js";
 
 const ENV = { PATH: process.env["PATH"] };
 const runner = new ProgramRunner(ENV);
@@ -64,4 +64,13 @@ test("input is in no file, which may have keys", async (context) => {
   const withBash = new ProgramRunner({ PATH: `${folder}:${ENV.PATH ?? ""}` });
   const { stdout } = await withBash.run(["readlink", "/proc/self/fd/0"], "key\n".repeat(50_000));
   expect(stdout).toMatch(/^pipe:/);
+});
+
+test("a shell that cannot be started is a failure of the program, and takes no place", async () => {
+  const env: NodeJS.ProcessEnv = { ...ENV, TOO_LARGE: "x".repeat(1_000_000) };
+  const failing = new ProgramRunner(env);
+  for (let run = 0; run <= SHELLS_MAX; run++)
+    expect(await failing.run(["true"], "")).toMatchObject({ status: 128, stderr: "spawn E2BIG" });
+  delete env["TOO_LARGE"];
+  expect(await failing.run(["true"], "")).toMatchObject({ status: 0 });
 });

@@ -1,5 +1,5 @@
 /** Runs programs in a few shells that stay open, see `ShellSession`. */
-import { type ProgramOutcome, ShellSession } from "./shell-session.js";
+import { NO_STATUS, type ProgramOutcome, ShellSession } from "./shell-session.js";
 
 /** This many programs may run at a time: most of their time they wait for the kernel. */
 export const SHELLS_MAX = 16;
@@ -23,13 +23,26 @@ export class ProgramRunner {
     while (this.#busy >= SHELLS_MAX)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#busy += 1;
-    const shell = this.#openShell();
+    try {
+      return await this.#runInShell(argv, input);
+    } finally {
+      this.#busy -= 1;
+      this.#waiting.shift()?.();
+    }
+  }
+
+  async #runInShell(argv: readonly string[], input: string): Promise<ProgramOutcome> {
+    let shell: ShellSession;
+    try {
+      shell = this.#openShell();
+    } catch (error) {
+      // `spawn` throws some errors, such as a lack of memory, instead of emitting them.
+      return { status: NO_STATUS, stdout: "", stderr: (error as Error).message };
+    }
     try {
       return await shell.run(argv, input, this.#limitMs);
     } finally {
       this.#idle.push(shell);
-      this.#busy -= 1;
-      this.#waiting.shift()?.();
     }
   }
 

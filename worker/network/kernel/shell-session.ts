@@ -17,7 +17,7 @@ export interface ProgramOutcome {
 }
 
 /** This stands for a missing exit status: the program was killed, or the shell ended. */
-const NO_STATUS = 128;
+export const NO_STATUS = 128;
 
 type Output = Record<"stdout" | "stderr", string>;
 
@@ -32,13 +32,14 @@ export class ShellSession {
   constructor(env: NodeJS.ProcessEnv) {
     // A group of its own, which can be killed with the program that it runs.
     this.#shell = spawn("sh", [], { env, stdio: ["pipe", "pipe", "pipe"], detached: true });
+    // This comes first, because the next lines throw if no descriptors were left for the pipes.
+    this.#shell.on("error", ({ message }) => this.#end(message));
     for (const name of ["stdout", "stderr"] as const)
       this.#shell[name].setEncoding("utf8").on("data", (text: string) => {
         this.#output[name] += text;
         this.#settleIfComplete();
       });
     this.#shell.stdin.on("error", () => undefined); // it has ended, which is reported below
-    this.#shell.on("error", ({ message }) => this.#end(message));
     this.#shell.on("close", () => this.#end(""));
     this.#shell.unref();
     this.#keepRunning("unref");

@@ -22,12 +22,12 @@ const SOCKET_CHECK_MS = 2 * SECOND_MS;
 const NEVER_ABORTED = new AbortController().signal;
 
 async function serve(path: string): Promise<never> {
+  const logger = pinoLogger("info");
   const kernel = new Kernel({ path });
   // Under this name, the changes of each second do not count as drift.
-  await kernel.useNftAlias(process.cwd());
+  await kernel.useNftAlias(process.cwd(), logger);
   let identity: TlsIdentity | undefined;
   const { ask } = new GrantorClients(() => identity as TlsIdentity, clock);
-  const logger = pinoLogger("info");
   const renewer = await LeaseRenewer.open({ kernel: nftGates(kernel), ask, clock, logger });
   const answer = async (socket: Socket): Promise<ControlAnswer> => {
     const request = (await json(socket.iterator({ destroyOnReturn: false }))) as ControlRequest;
