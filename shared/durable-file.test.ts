@@ -1,10 +1,10 @@
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, readlink, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { readFileIfExists, readReplaceableJson, replaceFile } from "./durable-file.js";
+import { readFileIfExists, readReplaceableJson, replaceFile, replaceLink } from "./durable-file.js";
 import { silentLogger } from "./ports/logger.js";
 
 let folder: string;
@@ -32,6 +32,15 @@ test("file and folder are accessible to this user only, even after a crash", asy
   await replaceFile(path, "two", "durable");
   expect((await stat(path)).mode & 0o777).toBe(0o600);
   expect((await stat(join(folder, "private"))).mode & 0o777).toBe(0o700);
+});
+
+test("a link is replaced, even after a crash", async () => {
+  const path = join(folder, "links", "link");
+  await replaceLink(path, "first");
+  await writeFile(`${path}.new`, "");
+  await replaceLink(path, "second");
+  expect(await readlink(path)).toBe("second");
+  expect(await readdir(join(folder, "links"))).toEqual(["link"]);
 });
 
 test("a missing file is undefined; an unreadable one is an error", async () => {

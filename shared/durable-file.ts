@@ -4,7 +4,7 @@
  * writers (`manager/raft/`).
  */
 import { constants } from "node:fs";
-import { mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 import type { Logger } from "./ports/logger.js";
@@ -43,6 +43,20 @@ export async function replaceFile(
   if (safety === "soon") return;
   await syncFolder(folder);
   await syncCreatedFolders(created, folder);
+}
+
+/**
+ * Replaces the symlink at `path` without syncing it, creating its folder if necessary.
+ * A link that already has this target is not written again, because the disk may be full.
+ */
+export async function replaceLink(path: string, target: string): Promise<void> {
+  const current = await readlink(path).catch(() => undefined); // does not exist yet
+  if (current === target) return;
+  const temporary = `${path}.new`;
+  await makePrivateFolder(dirname(path));
+  await rm(temporary, { force: true });
+  await symlink(target, temporary);
+  await rename(temporary, path);
 }
 
 /**

@@ -2,12 +2,12 @@
  * The socket of Skep's API for tasks: it is mounted wherever a stack mounts the engine's socket, so
  * that tools find the cluster. A process of its own holds it, see `api-socket-main.ts`.
  */
-import { chmod, chown, mkdir, readlink, rm, stat, symlink } from "node:fs/promises";
+import { chmod, chown, mkdir, rm, stat } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
 
 import { pause } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
-import { readReplaceableJson, replaceFile } from "../../shared/durable-file.js";
+import { readReplaceableJson, replaceFile, replaceLink } from "../../shared/durable-file.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -101,12 +101,8 @@ export class ApiSocket {
   }
 
   async #linkDaemon(): Promise<void> {
-    const link = join(this.#options.folder, TARGET);
-    const target = resolve(this.#options.daemonSocket);
-    // On a full disk, the link could be removed but not written again.
-    if ((await readlink(link).catch(() => undefined)) === target) return;
-    await rm(link, { force: true });
-    await symlink(target, link);
+    const { daemonSocket, folder } = this.#options;
+    await replaceLink(join(folder, TARGET), resolve(daemonSocket));
   }
 
   /** The same users may connect as to the engine's socket. */

@@ -3,8 +3,10 @@
  * of the process that changed the rules; in a container only the name is usable, because the pid is
  * the host's.
  */
-import { access, constants, mkdir, readlink, rm, symlink } from "node:fs/promises";
+import { access, constants } from "node:fs/promises";
 import { delimiter, join } from "node:path";
+
+import { replaceLink } from "../../../shared/durable-file.js";
 
 /** The kernel keeps 15 characters of a process name. */
 export const NFT_ALIAS = "skep-nft";
@@ -17,10 +19,7 @@ export async function linkNft(folder: string, path: string): Promise<string | un
   const nft = await findNft(path);
   if (nft === undefined) return undefined;
   const link = join(folder, NFT_ALIAS);
-  if ((await targetOf(link)) === nft) return link;
-  await mkdir(folder, { recursive: true });
-  await rm(link, { force: true });
-  await symlink(nft, link);
+  await replaceLink(link, nft);
   return link;
 }
 
@@ -34,8 +33,4 @@ async function findNft(path: string): Promise<string | undefined> {
     if (isExecutable) return program;
   }
   return undefined;
-}
-
-function targetOf(link: string): Promise<string | undefined> {
-  return readlink(link).catch(() => undefined); // does not exist yet
 }

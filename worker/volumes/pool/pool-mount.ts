@@ -3,12 +3,12 @@
  * mounted, and the link to its device exists. Tasks keep their own mounts when the helper ends.
  */
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, rename, rm, symlink } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 
 import { Limiter } from "../../../shared/async/limiter.js";
 import { abortable } from "../../../shared/async/signals.js";
-import { makePrivateFolder, syncFolder } from "../../../shared/durable-file.js";
+import { makePrivateFolder, replaceLink, syncFolder } from "../../../shared/durable-file.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
 import { describeRoom, describeSize } from "../../../shared/model/disk-room.js";
@@ -204,11 +204,4 @@ export async function readContent(
   command: "list" | "scan",
 ): Promise<PoolContent> {
   return parseContent(await pool.run({ purpose: "list the pool", words: [command] }));
-}
-
-async function replaceLink(path: string, target: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await rm(`${path}.new`, { force: true });
-  await symlink(target, `${path}.new`);
-  await rename(`${path}.new`, path);
 }
