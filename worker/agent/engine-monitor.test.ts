@@ -140,11 +140,15 @@ test("waiting for the first response ends with it", async () => {
   expect(await answered).toBeLessThan(200);
 });
 
-test("after an error of the system, the engine is away until the next attempt", async () => {
+test("after a system error, the engine is away until the next attempt", async () => {
   vi.spyOn(engine, "list").mockRejectedValueOnce(new Error("spawn ENOMEM"));
   begin();
   await clock.advance(2 * SOON_MS);
-  expect(events).toEqual(["away: spawn ENOMEM", "resync", "answers"]);
+  expect(events).toEqual([
+    "away: skepd itself failed while it checked the engine: spawn ENOMEM",
+    "resync",
+    "answers",
+  ]);
 });
 
 test("a bug ends monitoring", async () => {

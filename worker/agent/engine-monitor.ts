@@ -10,6 +10,7 @@ import { retry } from "../../shared/async/retry.js";
 import { childController } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { isBug } from "../../shared/errors/bugs.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
@@ -73,7 +74,7 @@ export class EngineMonitor {
     const onFailure = (cause: unknown): void => {
       if (isBug(cause)) throw cause;
       this.#lastCheckMs = clock.nowMs();
-      this.#setHealth({ kind: "away", reason: (cause as Error).message });
+      this.#setHealth({ kind: "away", reason: describeFailure(cause as Error) });
     };
     const options = { clock, random, firstMs: RETRY_MS, limitMs: RETRY_MS, onFailure };
     return await retry(() => this.#forwardEvents(signal), options, signal);
@@ -144,4 +145,10 @@ export class EngineMonitor {
     }
     onHealth(health);
   }
+}
+
+/** A system error of the daemon must not send a person to an engine that works. */
+function describeFailure(error: Error): string {
+  if (error instanceof ClusterError) return error.message;
+  return `skepd itself failed while it checked the engine: ${error.message}`;
 }
