@@ -127,7 +127,8 @@ export async function installPrograms(
   return folder;
 }
 
-async function installNodeModules(root: string): Promise<void> {
+/** Installs the dependencies of the shop's application into `root`. */
+export async function installNodeModules(root: string): Promise<void> {
   for (const file of ["package.json", "package-lock.json"])
     copy(join(SHOP_FOLDER, "app", file), join(root, file));
   const certificates = `NODE_EXTRA_CA_CERTS=${process.env["SKEP_TEST_EXTRA_CA_CERTS"] ?? ""}`;
