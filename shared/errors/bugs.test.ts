@@ -10,7 +10,7 @@ test.each([
   ["an error of the language", new TypeError("not a function"), true],
   ["a wrapped bug", new Error("the loop failed", { cause: new RangeError("too deep") }), true],
   ["a translated error", new UnavailableError("away", { cause: new TypeError("fetch") }), false],
-  ["an error of the system", Object.assign(new Error("no space"), { code: "ENOSPC" }), false],
+  ["a system error", Object.assign(new Error("no space"), { code: "ENOSPC" }), false],
   ["an abort", AbortSignal.abort().reason, false],
   ["text", "TypeError", false],
 ])("whether %s is a bug", (_case, error: unknown, expected) => {

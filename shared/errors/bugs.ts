@@ -5,7 +5,7 @@
 import type { LogFields, Logger } from "../ports/logger.js";
 import { ClusterError } from "./cluster-error.js";
 
-/** Errors of the system, aborts and `JSON.parse` have other names: they are caused from outside. */
+/** System errors, aborts and `JSON.parse` have other names: they are caused from outside. */
 const BUG_NAMES = ["AssertionError", "RangeError", "ReferenceError", "TypeError"];
 
 /** A `ClusterError` is no bug, whatever its cause: the code that made it expected that cause. */

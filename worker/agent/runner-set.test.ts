@@ -297,7 +297,7 @@ test("a task whose preparation was interrupted is prepared to the end before it 
   await simulation.end();
 });
 
-test.each(["prepare", "start"])("%s is repeated after an error of the system", async (step) => {
+test.each(["prepare", "start"])("%s is repeated after a system error", async (step) => {
   const simulation = new Simulation(1);
   await simulation.heal();
   const { engine } = simulation;

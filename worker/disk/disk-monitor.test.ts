@@ -240,7 +240,7 @@ test("nothing is removed while no manager answers", async () => {
   expect(present.size).toBe(IMAGES.length);
 });
 
-test("an error of the system ends only the cleaning", async () => {
+test("a system error ends only the cleaning", async () => {
   const failing = vi.fn(() => Promise.reject(new Error("EIO: i/o error")));
   named = failing;
   othersUse = 50;

@@ -5,7 +5,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { testLogger as logger } from "../../test/setup/bug-watch.js";
 import { VolumeServer, type VolumeServerOptions } from "./volume-server.js";
 
-test("the clean-up at the start is repeated after an error of the system", async () => {
+test("the clean-up at the start is repeated after a system error", async () => {
   const clock = new ManualClock();
   const finishRenames = vi.fn(() => Promise.resolve());
   finishRenames.mockRejectedValueOnce(new Error("EIO: i/o error"));

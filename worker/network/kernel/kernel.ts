@@ -80,7 +80,8 @@ export class Kernel {
 
   /**
    * From now on runs `nft` through a symlink in this folder, if `nft` is installed, so that
-   * monitors recognize our own changes. Without the link, as on a full disk, these only cause further checks.
+   * monitors recognize our own changes. The link may be missing, as on a full disk. Each of our
+   * changes then causes an unnecessary check of the rules.
    */
   async useNftAlias(folder: string, logger: Logger): Promise<void> {
     try {

@@ -66,7 +66,7 @@ test("input is in no file, which may have keys", async (context) => {
   expect(stdout).toMatch(/^pipe:/);
 });
 
-test("a shell that cannot be started is a failure of the program, and takes no place", async () => {
+test("a shell that cannot be started fails the program, and does not count towards the limit", async () => {
   const env: NodeJS.ProcessEnv = { ...ENV, TOO_LARGE: "x".repeat(1_000_000) };
   const failing = new ProgramRunner(env);
   for (let run = 0; run <= SHELLS_MAX; run++)
