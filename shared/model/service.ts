@@ -66,6 +66,9 @@ export interface UpdateProgress {
   readonly ignoresMinimum?: boolean;
 }
 
+/** The message of an update begins with this while it waits for a database or a host. */
+export const UPDATE_WAITS = "update waits until";
+
 /** Whether the update waits for the user. */
 export function isUpdatePaused(update: UpdateProgress | undefined): boolean {
   return update?.state === "paused" || update?.state === "rollback_paused";

@@ -147,7 +147,7 @@ export class EngineMonitor {
   }
 }
 
-/** A system error of the daemon must not send a person to an engine that works. */
+/** A system error of `skepd` must not read as a fault of the engine. */
 function describeFailure(error: Error): string {
   if (error instanceof ClusterError) return error.message;
   return `skepd itself failed while it checked the engine: ${error.message}`;

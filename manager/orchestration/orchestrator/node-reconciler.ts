@@ -14,6 +14,7 @@ import type { Transaction } from "../../store/store-access.js";
 import { planEvictions } from "./core/evictions.js";
 import { planOrphans } from "./core/orphans.js";
 import { rebalanceSettings } from "./core/rebalancer/rebalance-settings.js";
+import { isReplacingTasks } from "./core/updater/update-settings.js";
 import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
 
 /**
@@ -104,12 +105,14 @@ export interface NodeReconcilerOptions extends LoopContext {
 }
 
 /**
- * Services with tasks on the node, global services, those that its volumes or directories may concern, and with
- * automatic rebalancing all services, which could move tasks there.
+ * Services with tasks on the node, global services, those that its volumes or directories may concern, those
+ * whose update or rebalance may wait for it, and with automatic rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
   const spreads = rebalanceSettings(view).when === "on-return";
-  const candidates = view.services().filter((service) => spreads || isGlobal(service));
+  const candidates = view
+    .services()
+    .filter((service) => spreads || isGlobal(service) || isReplacingTasks(service));
   return new Set([
     ...view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId),
     ...servicesWithDataOn(view, nodeId),

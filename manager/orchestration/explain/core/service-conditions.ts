@@ -17,8 +17,13 @@ import { keepsMessage } from "../../../../shared/model/rollback.js";
 import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { avoidanceSettings } from "../../../scheduling/core/failure-log.js";
+import { disconnectedPeer } from "../../orchestrator/core/disconnected-peer.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
-import { isRollback, isUpdateInProgress } from "../../orchestrator/core/updater/update-settings.js";
+import {
+  isReplacingTasks,
+  isRollback,
+  isUpdateInProgress,
+} from "../../orchestrator/core/updater/update-settings.js";
 import { describePrimary } from "./describe-primary.js";
 import { describeHeldStops } from "./held-stops.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
@@ -36,6 +41,7 @@ export function serviceConditions(
     ...describeUpdate(context),
     ...describeHeldStops(context),
     ...describeRebalance(context),
+    ...describeDisconnectedPeer(context),
     ...describeNodes(context),
     ...describeAvoidedNodes(simulation, context),
   ];
@@ -74,6 +80,13 @@ function describeUpdate(context: ServiceContext): string[] {
 
 function describeRebalance({ service: { rebalance } }: ServiceContext): string[] {
   return rebalance?.state === "rebalancing" ? [`rebalance: ${rebalance.message}`] : [];
+}
+
+function describeDisconnectedPeer({ service, view }: ServiceContext): string[] {
+  const host = isReplacingTasks(service) ? disconnectedPeer(view, service) : undefined;
+  return host
+    ? [`the tasks on ${nodeHostname(host)} cannot answer new tasks while that node is disconnected`]
+    : [];
 }
 
 /** Covers the nodes that run tasks of the service. */

@@ -9,7 +9,11 @@ import { isUpdatePaused, type Service, serviceName } from "../../../../../shared
 import { shortName } from "../../../../../shared/model/stack.js";
 import type { DeploymentFailure, HostFault } from "../../../../../shared/records/deployment.js";
 import { neverRestarts } from "../../../../orchestration/orchestrator/core/restart.js";
-import { isRollback } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { awaitedPeer } from "../../../../orchestration/orchestrator/core/updater/awaited-peer.js";
+import {
+  isRollback,
+  isUpdateInProgress,
+} from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { runsOnce } from "../../releases/core/migrations.js";
 import {
   isKeptStopped,
@@ -170,7 +174,8 @@ function excuseOf(input: StageInput, service: Service): Excuse | undefined {
       reason: `the disk of host ${nodeHostname(full)} is too full to start ${name}`,
       remedy: "the disk has room",
     };
-  const awaited = awaitedHost(view, service);
+  const peer = isUpdateInProgress(service.update) ? awaitedPeer(view, service) : undefined;
+  const awaited = awaitedHost(view, service) ?? peer;
   if (awaited === undefined) return lastingStop(input, service);
   return {
     reason: `${name} waits for host ${nodeHostname(awaited)}, and starts when that is back`,

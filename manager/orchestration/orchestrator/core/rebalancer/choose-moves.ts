@@ -24,7 +24,7 @@ export interface Move {
 
 export interface ChosenMoves {
   readonly moves: readonly Move[];
-  /** More moves are possible once starting tasks run. */
+  /** More moves are possible later, such as when starting tasks run. */
   readonly isWaiting: boolean;
 }
 

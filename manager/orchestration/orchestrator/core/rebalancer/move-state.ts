@@ -1,12 +1,13 @@
 /**
  * State of started rebalance moves. A moving slot has two active tasks: the old one, and a
- * replacement starting on another node. The move is abandoned if the replacement fails, or if it no
- * longer improves the spread; the old task keeps running.
+ * replacement starting on another node. The move is abandoned if the replacement fails, if it no
+ * longer improves the spread, or if a host may have missed its address; the old task keeps running.
  */
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
 import { isPlaced, isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { disconnectedPeer } from "../disconnected-peer.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot } from "../slot.js";
 import type { Spread } from "./spread.js";
@@ -19,7 +20,7 @@ export type MoveState =
   | {
       readonly kind: "failed";
       readonly replacement: Task;
-      /** The node where the replacement failed; absent if the move is just not needed any more. */
+      /** The node where the replacement failed; absent if the node is not to blame. */
       readonly avoid?: NodeId;
     };
 
@@ -48,6 +49,8 @@ export function moveState(slot: Slot, context: ServiceContext, spread: Spread): 
   if (from === undefined || to === undefined || spread.gain(from, to) === undefined) {
     return { kind: "failed", replacement };
   }
+  if (disconnectedPeer(context.view, context.service) !== undefined)
+    return { kind: "failed", replacement };
   spread.count(from, -1);
   spread.count(to, 1);
   return { kind: "starting" };

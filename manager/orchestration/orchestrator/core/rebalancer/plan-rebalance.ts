@@ -17,6 +17,7 @@ import { passVolumesOn } from "../../../../scheduling/volumes/core/inherited-vol
 import { staysOnNode } from "../../../../scheduling/volumes/core/volume-node.js";
 import { type Action, NO_RESTART_HISTORY } from "../action.js";
 import { Destinations } from "../destinations.js";
+import { disconnectedPeer } from "../disconnected-peer.js";
 import type { ServiceContext } from "../service-context.js";
 import { hasStopped, type Slot, type SlotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
@@ -201,7 +202,10 @@ class Rebalance {
       targets,
       destinations: this.#destinations,
     };
-    return chooseMoves(search, limit);
+    const chosen = chooseMoves(search, limit);
+    const { service, view } = this.#context;
+    const mustWait = chosen.moves.length > 0 && disconnectedPeer(view, service) !== undefined;
+    return mustWait ? { moves: [], isWaiting: true } : chosen;
   }
 
   /** Only a current, running task on an eligible node may move. */

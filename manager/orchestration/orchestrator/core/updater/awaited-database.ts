@@ -37,7 +37,7 @@ function isGettingAny(view: StoreView, service: Service, secretIds: readonly str
 }
 
 /** The ids of the service's secrets of which one of its tasks has another version. */
-function rotatedSecrets(view: StoreView, service: Service): string[] {
+export function rotatedSecrets(view: StoreView, service: Service): string[] {
   const wanted = secretsOf(templateOf(view, service));
   if (wanted.length === 0) return [];
   const revisions = new Set<number>();

@@ -6,8 +6,14 @@
  */
 import { withoutDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { TaskId } from "../../../../../shared/model/ids.js";
-import { isUpdatePaused, type Service, serviceName } from "../../../../../shared/model/service.js";
-import type { Task } from "../../../../../shared/model/task.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
+import {
+  isUpdatePaused,
+  type Service,
+  serviceName,
+  UPDATE_WAITS,
+} from "../../../../../shared/model/service.js";
+import { isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { passVolumesOn } from "../../../../scheduling/volumes/core/inherited-volumes.js";
 import { outdatedVolumesOfService } from "../../../../scheduling/volumes/core/outdated-volumes.js";
@@ -18,6 +24,7 @@ import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
 import { awaitedDatabase } from "./awaited-database.js";
+import { awaitedPeer } from "./awaited-peer.js";
 import { describeBlockedSuccessor, describeRejection } from "./describe-blocked-successor.js";
 import {
   evaluateUpdate,
@@ -51,8 +58,6 @@ export interface UpdatePlan {
   readonly settledTimes: SettledTimes;
   readonly wakeInMs?: number;
 }
-
-const WAITS_UNTIL = "update waits until";
 
 const NOTHING: UpdatePlan = {
   actions: [],
@@ -109,26 +114,34 @@ export function planUpdate(
  * again when the database's update ends.
  */
 function waitForDatabase(database: Service, input: UpdateInput): UpdatePlan {
-  const { service, time } = input.context;
   const name = serviceName(database.frame);
   if (isUpdatePaused(database.update)) {
     const message = `update paused because ${name} has not got the new version of their shared secret`;
     return executeDecision({ kind: "pause", message }, input);
   }
-  const begun = isUpdateInProgress(service.update)
-    ? service.update
-    : progressAfter({ kind: "start" }, undefined, time.atMs);
-  const message = `${WAITS_UNTIL} ${name} has the new version of their shared secret`;
-  const plan = { ...NOTHING, settledTimes: input.settledTimes };
-  if (begun.message !== IN_PROGRESS) return plan;
-  const update = { ...begun, message };
-  return { ...plan, actions: [{ kind: "observe-update", basis: service.version, update }] };
+  const condition = `${name} has the new version of their shared secret`;
+  const actions = recordProgress(input.context, condition);
+  return { ...NOTHING, settledTimes: input.settledTimes, actions };
 }
 
-/** The action that takes back the message of `waitForDatabase`. */
-function endOfWait({ update, version }: Service): Action[] {
-  if (update?.message.startsWith(WAITS_UNTIL) !== true) return [];
-  return [{ kind: "observe-update", basis: version, update: { ...update, message: IN_PROGRESS } }];
+/**
+ * The action that marks the update as begun, or that changes what it is said to wait for.
+ * @param condition completes "waits until"; undefined if the update does not wait
+ */
+function recordProgress(
+  { service, time }: ServiceContext,
+  condition: string | undefined,
+): Action[] {
+  const { update: before, version: basis } = service;
+  const message = condition === undefined ? IN_PROGRESS : `${UPDATE_WAITS} ${condition}`;
+  if (!isUpdateInProgress(before)) {
+    // Failures of an earlier update do not count.
+    const begun = progressAfter({ kind: "start" }, undefined, time.atMs);
+    return [{ kind: "observe-update", basis, update: { ...begun, message } }];
+  }
+  const isReplaceable = before.message === IN_PROGRESS || before.message.startsWith(UPDATE_WAITS);
+  if (!isReplaceable || before.message === message) return [];
+  return [{ kind: "observe-update", basis, update: { ...before, message } }];
 }
 
 function serviceAfterFailure({ service }: ServiceContext, rules: UpdateSettings): Service {
@@ -179,20 +192,11 @@ function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePl
   switch (decision.kind) {
     case "none":
       return NOTHING;
-    case "start": {
-      // Failures of an earlier update do not count.
-      const update = progressAfter(decision, undefined, time.atMs);
-      const advance = replaceNext(input);
-      const begin: Action = { kind: "observe-update", basis: service.version, update };
-      return { ...advance, actions: [begin, ...advance.actions] };
-    }
+    case "start":
+      return replaceNext(input);
     case "continue": {
       const advance = replaceNext(input);
-      return {
-        ...advance,
-        actions: [...endOfWait(service), ...advance.actions],
-        ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs),
-      };
+      return { ...advance, ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs) };
     }
     case "pause": {
       const update = progressAfter(decision, service.update, time.atMs);
@@ -232,9 +236,14 @@ function earliestWakeUp(...candidates: readonly (number | undefined)[]): {
 
 function replaceNext({ states, context, rules, settledTimes, waiting }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
-  const { held = [], slots: chosen, ...next } = nextSlots(states, inProgress, context, rules);
+  const { held = [], slots: due, ...next } = nextSlots(states, inProgress, context, rules);
+  const host = due.some(hasReadyTask) ? awaitedPeer(context.view, context.service) : undefined;
+  const chosen = host === undefined ? due : due.filter((slot) => !hasReadyTask(slot));
+  const condition =
+    host && `${nodeHostname(host)} is connected or down, because its tasks cannot answer new tasks`;
   return {
     actions: [
+      ...recordProgress(context, condition),
       ...waiting.fallbacks.values(),
       ...chosen.map((slot) => replaceTask(slot, context, rules)),
     ],
@@ -243,6 +252,10 @@ function replaceNext({ states, context, rules, settledTimes, waiting }: UpdateIn
     settledTimes,
     ...earliestWakeUp(wakeInMs, next.wakeInMs, waiting.wakeInMs),
   };
+}
+
+function hasReadyTask({ active }: Slot): boolean {
+  return active.some(isReady);
 }
 
 /** Slots in progress: until the new task runs or has ended, and for the delay after that. */

@@ -50,3 +50,8 @@ export function isRollback(update: UpdateProgress | undefined): boolean {
 export function isUpdateInProgress(update: UpdateProgress | undefined): update is UpdateProgress {
   return update?.state === "updating" || update?.state === "rollback_started";
 }
+
+/** Whether an update or a rebalance is in progress. */
+export function isReplacingTasks({ rebalance, update }: Service): boolean {
+  return isUpdateInProgress(update) || rebalance?.state === "rebalancing";
+}

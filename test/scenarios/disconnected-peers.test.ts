@@ -1,0 +1,144 @@
+// A disconnected host learns no new addresses, so tasks that can still talk to its tasks are kept.
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { TaskId } from "../../shared/model/ids.js";
+import { ReleasedProject } from "../setup/released-project.js";
+
+const file = (image: string, network = "default"): string => `services:
+  db: { image: "db:1", networks: [${network}], deploy: { placement: { constraints: [node.hostname == n1] } } }
+  web: { image: "${image}", deploy: { replicas: 2, placement: { constraints: [node.hostname != n1] } } }
+networks: { default: {}, other: {} }
+`;
+
+let shop: ReleasedProject;
+
+beforeEach(async () => {
+  shop = await ReleasedProject.start();
+});
+afterEach(() => shop[Symbol.asyncDispose]());
+
+const pass = (seconds: number) => shop.swarm.clock.advance(seconds * SECOND_MS);
+const update = (image: string) =>
+  shop.output(`service update --detach --no-resolve-image --image ${image} myshop_web`);
+
+async function disconnect(): Promise<void> {
+  await shop.swarm.report("n1", {}, "disconnected");
+}
+
+async function running() {
+  const tasks = await shop.swarm.tasks("myshop_web");
+  return tasks
+    .filter(({ DesiredState, Status }) => DesiredState === "running" && Status.State === "running")
+    .map(({ ID, NodeID, Spec }) => ({
+      id: ID as TaskId,
+      image: Spec.ContainerSpec?.Image,
+      node: NodeID,
+    }));
+}
+
+const images = async () => (await running()).map(({ image }) => image);
+const hostCount = async () => new Set((await running()).map(({ node }) => node)).size;
+
+async function deployOnOneHost(compose: string): Promise<void> {
+  await shop.output("node update --availability pause n2");
+  await shop.deployed(compose);
+  await shop.output("node update --availability active n2");
+}
+
+test.each(["ready", "down"] as const)("an update waits until the host is %s", async (state) => {
+  await shop.deployed(file("app:1"));
+  await disconnect();
+  await update("app:2");
+  await pass(20);
+  expect(await images()).toEqual(["app:1", "app:1"]);
+  expect((await shop.service("web")).UpdateStatus?.Message).toBe(
+    "update waits until n1 is connected or down, because its tasks cannot answer new tasks",
+  );
+
+  await shop.swarm.report("n1", {}, state);
+  await pass(60);
+  expect(await images()).toEqual(["app:2", "app:2"]);
+  expect((await shop.service("web")).UpdateStatus?.State).toBe("completed");
+});
+
+test("a host whose tasks share no network with the service delays nothing", async () => {
+  await shop.deployed(file("app:1", "other"));
+  await disconnect();
+  await update("app:2");
+  await pass(20);
+  expect(await images()).toEqual(["app:2", "app:2"]);
+});
+
+test("a task that has failed is replaced at once, although the others wait", async () => {
+  await shop.deployed(file("app:1"));
+  await shop.output("service update --update-parallelism 0 --restart-delay 1h myshop_web");
+  await disconnect();
+  const [failing] = await running();
+  await shop.swarm.hosts.end(failing!.id, 1);
+  await pass(1);
+  await update("app:2");
+  await pass(20);
+  expect((await images()).toSorted()).toEqual(["app:1", "app:2"]);
+});
+
+test("the rotation of a secret does not wait, because the old value may no longer work", async () => {
+  await shop.deployed(file("app:1"));
+  await shop.swarm.skep("secret create password -", { input: "first" });
+  await shop.output("service update --secret-add password myshop_web");
+  const before = (await running()).map(({ id }) => id);
+  await disconnect();
+  await shop.swarm.skep("secret rotate --detach password -", { input: "second" });
+  await pass(20);
+  expect((await running()).filter(({ id }) => !before.includes(id))).toHaveLength(2);
+});
+
+test("a deployment that waits names the host, and is not undone at its timeout", async () => {
+  await shop.deployed(file("app:1"));
+  await disconnect();
+  const { status, stderr } = await shop.deploy(file("app:2"), "--timeout 20s");
+  expect(stderr).toContain("waits until n1 is connected or down");
+  expect([status, stderr]).toEqual([1, expect.stringContaining("web waits for host n1")]);
+  expect(await shop.image()).toBe("app:2");
+});
+
+test.each(["service rollback --detach myshop_web", "rollback -p myshop 1"])(
+  "`%s` does not wait",
+  async (command) => {
+    for (const tag of [1, 2]) await shop.deployed(file(`app:${tag}`));
+    await disconnect();
+    await shop.output(command);
+    await pass(20);
+    expect(await images()).toEqual(["app:1", "app:1"]);
+  },
+);
+
+test("a rebalance waits for the host", async () => {
+  await deployOnOneHost(file("app:1"));
+  await disconnect();
+  await shop.output("service rebalance --detach myshop_web");
+  await pass(20);
+  expect(await hostCount()).toBe(1);
+  expect(await shop.output("service explain myshop_web")).toContain("n1 cannot answer new tasks");
+
+  await shop.swarm.report("n1", {}, "ready");
+  await pass(20);
+  expect(await hostCount()).toBe(2);
+});
+
+test("a move that has begun is abandoned, because the host may have missed its address", async () => {
+  const slow = file("warms-up-20s").replace(
+    "deploy: { replicas",
+    "healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }, $&",
+  );
+  await deployOnOneHost(slow);
+  await shop.output("service rebalance --detach myshop_web");
+  await pass(1);
+  await disconnect();
+  await pass(25);
+  expect(await hostCount()).toBe(1);
+
+  await shop.swarm.report("n1", {}, "ready");
+  await pass(30);
+  expect(await hostCount()).toBe(2);
+});
