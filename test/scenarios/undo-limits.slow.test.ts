@@ -101,6 +101,13 @@ test("an undo that is refused is in the history", async () => {
   expect((await shop.history()).at(-1)).toBe("3 failed automatic rollback to 1");
 });
 
+test("the plan of a rollback says that its target has no verdict", async () => {
+  await shop.deployed(web("web:1"));
+  await shop.output("operation cancel myshop");
+  await shop.deployed(web("web:2"));
+  expect(await shop.output("rollback -p myshop 1")).toContain("to release 1 (no verdict, ");
+});
+
 test("--watch fails without a verdict", async () => {
   await shop.deployed(web("web:1"));
   await shop.output("operation cancel myshop");

@@ -77,7 +77,7 @@ export function releasePage(release: ShownRelease, releases: readonly Release[])
 export function summaryOf(release: Release): string {
   const commit = shortCommit(release);
   return printable(
-    [release.Outcome, release.StartedAt, ...(commit ? [`commit ${commit}`] : [])].join(", "),
+    [outcomeOf(release), release.StartedAt, ...(commit ? [`commit ${commit}`] : [])].join(", "),
   );
 }
 
