@@ -5,7 +5,7 @@ import { deployWords, FILES, NOTES, SHOP } from "../site/stacks.js";
 import { readItems } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
-import { deployGood } from "./good-release.js";
+import { correctRelease } from "./good-release.js";
 import { withOutage } from "./planned-outage.js";
 
 export const badRelease: StepKind = (choices) => {
@@ -33,7 +33,7 @@ export const badRelease: StepKind = (choices) => {
         // A release that fails while a host is lost may stay, and the operator then corrects it.
         if (!site.evidence.hadHostFaultSince(fromMs))
           site.evidence.wrongResults.push(`version ${version} was not undone, without a fault`);
-        await deployGood(site, stack, `${choices.number}-corrected`);
+        await correctRelease(site, stack, choices.number);
       });
       if (stack === NOTES) await expectFormerData(site, version, fromMs);
     },

@@ -1,6 +1,8 @@
 /** The operator deploys a new version that works. */
+import type { CommandResult } from "../../setup/command-line.js";
+import { STUCK_MS } from "../limits.js";
 import { readServer } from "../site/servers.js";
-import type { Site } from "../site/site.js";
+import { holdsWithin, type Site } from "../site/site.js";
 import { deployWords, FILES, NOTES, SHOP, type Stack } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
 import { attempt } from "./attempt.js";
@@ -12,12 +14,22 @@ export const goodRelease: StepKind = (choices) => {
   return {
     title: `deploy version ${version} of ${stack.name}`,
     usualS: 30,
-    run: (site) => deployGood(site, stack, version),
+    async run(site) {
+      await deployGood(site, stack, version);
+    },
   };
 };
 
-export async function deployGood(site: Site, stack: Stack, version: string): Promise<void> {
-  await withOutage(site, { refuses: stack.stopsFirst ? [stack.traffic] : [] }, () =>
+/** Replaces a bad release that has stayed. A further fault may fail the correction, so it is repeated. */
+export async function correctRelease(site: Site, stack: Stack, step: number): Promise<void> {
+  await holdsWithin(STUCK_MS, async () => {
+    const { code } = await deployGood(site, stack, `${step}-corrected`);
+    return code === 0;
+  });
+}
+
+function deployGood(site: Site, stack: Stack, version: string): Promise<CommandResult> {
+  return withOutage(site, { refuses: stack.stopsFirst ? [stack.traffic] : [] }, () =>
     attempt(site, {
       words: deployWords(stack),
       variables: { VERSION: version },

@@ -7,7 +7,7 @@ import { deployWords, SHOP } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
 import { secondsOf } from "../timeline.js";
 import { attempt } from "./attempt.js";
-import { deployGood } from "./good-release.js";
+import { correctRelease } from "./good-release.js";
 import { withOutage } from "./planned-outage.js";
 
 const DEFECT = "failing-orders";
@@ -30,7 +30,7 @@ export const lateFailure: StepKind = ({ number }) => {
           return slowUndo(site.evidence, fromMs);
         // A watch has no verdict while a host is lost, and the operator then corrects the release.
         const isExcused = site.evidence.hadHostFaultSince(fromMs);
-        await deployGood(site, SHOP, `${number}-corrected`);
+        await correctRelease(site, SHOP, number);
         return isExcused ? undefined : "was not undone, without a fault";
       });
       if (breach !== undefined) site.evidence.wrongResults.push(`version ${version} ${breach}`);
