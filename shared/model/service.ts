@@ -69,6 +69,10 @@ export interface UpdateProgress {
 /** The message of an update begins with this while it waits for a database or a host. */
 export const UPDATE_WAITS = "update waits until";
 
+export function isWaitMessage(message = ""): boolean {
+  return message.startsWith(UPDATE_WAITS);
+}
+
 /** Whether the update waits for the user. */
 export function isUpdatePaused(update: UpdateProgress | undefined): boolean {
   return update?.state === "paused" || update?.state === "rollback_paused";

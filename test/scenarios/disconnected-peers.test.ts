@@ -11,6 +11,12 @@ const file = (image: string, network = "default"): string => `services:
 networks: { default: {}, other: {} }
 `;
 
+const slowFile = (seconds: number): string =>
+  file(`warms-up-${seconds}s`).replace(
+    "deploy: { replicas",
+    "healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }, $&",
+  );
+
 let shop: ReleasedProject;
 
 beforeEach(async () => {
@@ -62,6 +68,25 @@ test.each(["ready", "down"] as const)("an update waits until the host is %s", as
   expect((await shop.service("web")).UpdateStatus?.State).toBe("completed");
 });
 
+test("a ready task does not give up its room to a successor meanwhile", async () => {
+  const withoutRoom = (compose: string) =>
+    compose.replace(
+      "deploy: { replicas: 2, placement: {",
+      "x-route: shop.test:80, $& max_replicas_per_node: 1,",
+    );
+  await shop.deployed(withoutRoom(file("app:1")), "--detach");
+  await pass(10);
+  await shop.deployed(withoutRoom(slowFile(10)), "--detach");
+  await pass(5);
+  await disconnect();
+  await pass(20);
+  expect((await images()).toSorted()).toEqual(["app:1", "warms-up-10s:latest"]);
+
+  await shop.swarm.report("n1", {}, "ready");
+  await pass(20);
+  expect(await images()).toEqual(["warms-up-10s:latest", "warms-up-10s:latest"]);
+});
+
 test("a host whose tasks share no network with the service delays nothing", async () => {
   await shop.deployed(file("app:1", "other"));
   await disconnect();
@@ -102,6 +127,27 @@ test("a deployment that waits names the host, and is not undone at its timeout",
   expect(await shop.image()).toBe("app:2");
 });
 
+test("the timeout of a deployment begins again when the host is back", async () => {
+  await shop.deployed(file("app:1"));
+  await disconnect();
+  const { status, stderr } = await shop.deployWhile(slowFile(10), "--timeout 30s", async () => {
+    await pass(27);
+    await shop.swarm.report("n1", {}, "ready");
+  });
+  expect(status, stderr).toBe(0);
+  expect(await images()).toEqual(["warms-up-10s:latest", "warms-up-10s:latest"]);
+});
+
+test("an update still waits after the rollback of a label", async () => {
+  await shop.deployed(file("app:1"));
+  await disconnect();
+  await update("app:2");
+  await shop.output("service update --detach --label-add team=shop myshop_web");
+  await shop.output("service rollback --detach myshop_web");
+  await pass(20);
+  expect(await images()).toEqual(["app:1", "app:1"]);
+});
+
 test.each(["service rollback --detach myshop_web", "rollback -p myshop 1"])(
   "`%s` does not wait",
   async (command) => {
@@ -127,11 +173,7 @@ test("a rebalance waits for the host", async () => {
 });
 
 test("a move that has begun is abandoned, because the host may have missed its address", async () => {
-  const slow = file("warms-up-20s").replace(
-    "deploy: { replicas",
-    "healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }, $&",
-  );
-  await deployOnOneHost(slow);
+  await deployOnOneHost(slowFile(20));
   await shop.output("service rebalance --detach myshop_web");
   await pass(1);
   await disconnect();

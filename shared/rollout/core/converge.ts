@@ -8,7 +8,7 @@ import type { Task } from "../../docker-api/task.js";
 import { describeTimedCanaries } from "../../model/canary.js";
 import { repairTimeMs } from "../../model/readiness.js";
 import { nextRunText, utcTime } from "../../model/schedule-text.js";
-import { UPDATE_WAITS } from "../../model/service.js";
+import { isWaitMessage } from "../../model/service.js";
 import { canonicalText } from "../../model/stable-hash.js";
 import { shortName, STACK_LABEL } from "../../model/stack.js";
 import { awaitedPrimary } from "./awaited-primary.js";
@@ -213,7 +213,8 @@ function freshStatus(service: Service, before: Convergence): UpdateStatus | unde
 
 /** Says what the update waits for, or what the service's minimum of ready tasks holds back. */
 export function waitRows({ AvailabilityStatus, UpdateStatus: status }: Service): ProgressRow[] {
-  if (status?.Message?.startsWith(UPDATE_WAITS)) return [{ id: "waiting", text: status.Message }];
+  const message = status?.Message ?? "";
+  if (isWaitMessage(message)) return [{ id: "waiting", text: message }];
   return (AvailabilityStatus?.Waits ?? []).slice(0, 1).map((text) => ({ id: "waiting", text }));
 }
 

@@ -91,6 +91,8 @@ export interface StageObservations {
   readonly states: ServiceStates;
   /** A number that grows as the services of the stage make progress. */
   readonly progress: number;
+  /** How many updates of the stage wait for a database or a host. The end of such a wait is progress. */
+  readonly waitingCount: number;
   /** When the stage began, or last made progress. */
   readonly progressAtMs: number;
   /** The services are not observed again before this time. */

@@ -1,5 +1,6 @@
 /** Follows the services that the present stage has deployed. */
 import type { ServiceId } from "../../../../../shared/model/ids.js";
+import { isWaitMessage } from "../../../../../shared/model/service.js";
 import type { DeploymentState } from "../../../../../shared/records/deployment.js";
 import type { Observation } from "../../../../../shared/rollout/core/count-tasks.js";
 import { progressMade } from "../../../../../shared/rollout/core/next-step.js";
@@ -29,6 +30,7 @@ export function observeStage(
     retriedAtMs: state.retriedAtMs,
     states: new Map(),
     progress: 0,
+    waitingCount: 0,
     progressAtMs: nowMs,
     nextAtMs: nowMs,
     sequence: 0,
@@ -52,13 +54,18 @@ export function observeStage(
   const observations = observeServices(view, state.deployed, atMs);
   const states = observedAll(known, (name) => observations.get(name), nowMs, atMs);
   const progress = Math.max(seen.progress, progressMade(states));
+  const waitingCount = [...observations.values()].filter(({ service }) =>
+    isWaitMessage(service.UpdateStatus?.Message),
+  ).length;
+  const hasProgressed = progress > seen.progress || waitingCount < seen.waitingCount;
   const taskCount = [...observations.values()].reduce((sum, { tasks }) => sum + tasks.length, 0);
   return {
     stage: state.stage,
     retriedAtMs: state.retriedAtMs,
     states,
     progress,
-    progressAtMs: progress > seen.progress ? nowMs : progressAtMs,
+    waitingCount,
+    progressAtMs: hasProgressed ? nowMs : progressAtMs,
     nextAtMs: nowMs + INTERVAL_MS + taskCount * INTERVAL_PER_TASK_MS,
     sequence: view.sequence,
   };

@@ -4,12 +4,10 @@ import type { Service } from "../../../../../shared/model/service.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { disconnectedPeer } from "../disconnected-peer.js";
 import { rotatedSecrets } from "./awaited-database.js";
-import { isRollback } from "./update-settings.js";
 
 /** A rollback and the rotation of a secret do not wait, because the old tasks may be ready and still fail requests. */
 export function awaitedPeer(view: StoreView, service: Service): Node | undefined {
-  const { id, revision, update } = service;
-  if (isRollback(update) || view.revision(id, revision)?.rollbackOf !== undefined) return undefined;
+  if (view.revision(service.id, service.revision)?.rollbackOf !== undefined) return undefined;
   const host = disconnectedPeer(view, service);
   return host === undefined || rotatedSecrets(view, service).length > 0 ? undefined : host;
 }

@@ -9,6 +9,7 @@ import type { TaskId } from "../../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import {
   isUpdatePaused,
+  isWaitMessage,
   type Service,
   serviceName,
   UPDATE_WAITS,
@@ -139,7 +140,7 @@ function recordProgress(
     const begun = progressAfter({ kind: "start" }, undefined, time.atMs);
     return [{ kind: "observe-update", basis, update: { ...begun, message } }];
   }
-  const isReplaceable = before.message === IN_PROGRESS || before.message.startsWith(UPDATE_WAITS);
+  const isReplaceable = before.message === IN_PROGRESS || isWaitMessage(before.message);
   if (!isReplaceable || before.message === message) return [];
   return [{ kind: "observe-update", basis, update: { ...before, message } }];
 }
@@ -237,18 +238,20 @@ function earliestWakeUp(...candidates: readonly (number | undefined)[]): {
 function replaceNext({ states, context, rules, settledTimes, waiting }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
   const { held = [], slots: due, ...next } = nextSlots(states, inProgress, context, rules);
-  const host = due.some(hasReadyTask) ? awaitedPeer(context.view, context.service) : undefined;
+  const replacesReadyTask = due.some(hasReadyTask) || waiting.fallbacks.size > 0;
+  const host = replacesReadyTask ? awaitedPeer(context.view, context.service) : undefined;
+  const fallbacks = host === undefined ? waiting.fallbacks : new Map<SlotKey, Action>();
   const chosen = host === undefined ? due : due.filter((slot) => !hasReadyTask(slot));
   const condition =
     host && `${nodeHostname(host)} is connected or down, because its tasks cannot answer new tasks`;
   return {
     actions: [
       ...recordProgress(context, condition),
-      ...waiting.fallbacks.values(),
+      ...fallbacks.values(),
       ...chosen.map((slot) => replaceTask(slot, context, rules)),
     ],
     held: held.map((slot) => replaceTask(slot, context, rules)),
-    affectedSlots: new Set([...waiting.fallbacks.keys(), ...chosen.map((slot) => slot.key)]),
+    affectedSlots: new Set([...fallbacks.keys(), ...chosen.map((slot) => slot.key)]),
     settledTimes,
     ...earliestWakeUp(wakeInMs, next.wakeInMs, waiting.wakeInMs),
   };
