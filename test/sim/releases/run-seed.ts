@@ -19,6 +19,7 @@ import { FIRST_VERSION, nextVersion, STACK } from "./versions.js";
 import { World } from "./world.js";
 
 const ROUNDS = 2;
+const NOTICED_WITHIN_MS = 2_000;
 const EVENTS_PER_ROUND = 10;
 const COMMANDS_PER_ROUND_MAX = 3;
 /** A deployment takes about 20 s, so several events fall into each. */
@@ -48,6 +49,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   const run = new Run(world, { outages: OUTAGES, elections, engines: LOSE_ENGINE }, only);
   for (let round = 0; round < ROUNDS; round++)
     await run.playRound(round, seededRandom(`releases ${seed}/round ${round}`));
+  // The cluster may not have noticed a fault that was the last event.
+  await world.advance(NOTICED_WITHIN_MS);
+  await world.checkStack();
   // The outage needs a good former version. A bad one that was never judged would not recover from it.
   for (const tag of [run.version.tag + 1, run.version.tag + 2])
     await world.deployWithoutFaults({ ...run.version, tag, defect: undefined });
