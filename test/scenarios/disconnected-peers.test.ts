@@ -17,6 +17,12 @@ const slowFile = (seconds: number): string =>
     "healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }, $&",
   );
 
+const withoutRoom = (compose: string): string =>
+  compose.replace(
+    "deploy: { replicas: 2, placement: {",
+    "x-route: shop.test:80, $& max_replicas_per_node: 1,",
+  );
+
 let shop: ReleasedProject;
 
 beforeEach(async () => {
@@ -69,11 +75,6 @@ test.each(["ready", "down"] as const)("an update waits until the host is %s", as
 });
 
 test("a ready task does not give up its room to a successor meanwhile", async () => {
-  const withoutRoom = (compose: string) =>
-    compose.replace(
-      "deploy: { replicas: 2, placement: {",
-      "x-route: shop.test:80, $& max_replicas_per_node: 1,",
-    );
   await shop.deployed(withoutRoom(file("app:1")), "--detach");
   await pass(10);
   await shop.deployed(withoutRoom(slowFile(10)), "--detach");
@@ -85,6 +86,28 @@ test("a ready task does not give up its room to a successor meanwhile", async ()
   await shop.swarm.report("n1", {}, "ready");
   await pass(20);
   expect(await images()).toEqual(["warms-up-10s:latest", "warms-up-10s:latest"]);
+});
+
+test("a task that is not ready gives up its room at once", async () => {
+  const probed = withoutRoom(file("app:1")).replace("x-route", "x-ready: { port: 80 }, $&");
+  await shop.deployed(probed, "--detach");
+  await pass(10);
+  for (const { id } of await running()) shop.swarm.hosts.probes.closed.add(id);
+  await pass(20);
+  await disconnect();
+  await update("app:2");
+  await pass(20);
+  expect(await images()).toEqual(["app:2", "app:2"]);
+});
+
+test("an update names the host also after its canaries are promoted", async () => {
+  await shop.deployed(file("app:1"));
+  await shop.deployed(file("app:2").replace("replicas: 2", "$&, labels: { skep.canary: '1' }"));
+  await disconnect();
+  await shop.output("service promote --detach myshop_web");
+  await pass(20);
+  expect((await images()).toSorted()).toEqual(["app:1", "app:2"]);
+  expect((await shop.service("web")).UpdateStatus?.Message).toContain("waits until n1");
 });
 
 test("a host whose tasks share no network with the service delays nothing", async () => {

@@ -140,7 +140,9 @@ function recordProgress(
     const begun = progressAfter({ kind: "start" }, undefined, time.atMs);
     return [{ kind: "observe-update", basis, update: { ...begun, message } }];
   }
-  const isReplaceable = before.message === IN_PROGRESS || isWaitMessage(before.message);
+  // The message of a rollback has its cause, and that of a hold says what a user can do.
+  const isPlainUpdate = before.state === "updating" && before.canaryFrom === undefined;
+  const isReplaceable = condition === undefined ? isWaitMessage(before.message) : isPlainUpdate;
   if (!isReplaceable || before.message === message) return [];
   return [{ kind: "observe-update", basis, update: { ...before, message } }];
 }
@@ -238,20 +240,19 @@ function earliestWakeUp(...candidates: readonly (number | undefined)[]): {
 function replaceNext({ states, context, rules, settledTimes, waiting }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
   const { held = [], slots: due, ...next } = nextSlots(states, inProgress, context, rules);
-  const replacesReadyTask = due.some(hasReadyTask) || waiting.fallbacks.size > 0;
+  const replacesReadyTask = due.some(hasReadyTask) || waiting.keepsReadyTask === true;
   const host = replacesReadyTask ? awaitedPeer(context.view, context.service) : undefined;
-  const fallbacks = host === undefined ? waiting.fallbacks : new Map<SlotKey, Action>();
   const chosen = host === undefined ? due : due.filter((slot) => !hasReadyTask(slot));
   const condition =
     host && `${nodeHostname(host)} is connected or down, because its tasks cannot answer new tasks`;
   return {
     actions: [
       ...recordProgress(context, condition),
-      ...fallbacks.values(),
+      ...waiting.fallbacks.values(),
       ...chosen.map((slot) => replaceTask(slot, context, rules)),
     ],
     held: held.map((slot) => replaceTask(slot, context, rules)),
-    affectedSlots: new Set([...fallbacks.keys(), ...chosen.map((slot) => slot.key)]),
+    affectedSlots: new Set([...waiting.fallbacks.keys(), ...chosen.map((slot) => slot.key)]),
     settledTimes,
     ...earliestWakeUp(wakeInMs, next.wakeInMs, waiting.wakeInMs),
   };

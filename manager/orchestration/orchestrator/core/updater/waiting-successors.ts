@@ -10,6 +10,7 @@ import type { Action, NewTask } from "../action.js";
 import type { ServiceContext } from "../service-context.js";
 import { isRefused, type SlotKey, slotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
+import { awaitedPeer } from "./awaited-peer.js";
 import type { SlotState } from "./next-slots.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 import type { UpdateSettings } from "./update-settings.js";
@@ -26,6 +27,8 @@ export interface WaitingSuccessors {
   readonly blocked?: Succession | undefined;
   /** The actions that change slots to stop-first. */
   readonly fallbacks: ReadonlyMap<SlotKey, Action>;
+  /** Set if a ready task keeps its room because of a disconnected host. */
+  readonly keepsReadyTask?: boolean;
   readonly wakeInMs?: number | undefined;
 }
 
@@ -42,14 +45,18 @@ export function planWaitingSuccessors(
   const room = new SuccessorRoom(context.view, context.service.id, context.service.revision);
   const fallbacksMax = fallbackLimit(states, rules);
   const addressGraceMs = lastStopMs(states) + ADDRESS_GRACE_MS - context.time.atMs;
+  const awaitsPeer = awaitedPeer(context.view, context.service) !== undefined;
+  let keepsReadyTask = false;
   let blocked: Succession | undefined;
   let wakeInMs = Infinity;
   for (const succession of waiting) {
     const { next } = succession;
     const need = needOf(succession, room, context);
     if (need === "operation") continue;
-    if (need === "old-room" && fallbacks.size < fallbacksMax)
-      fallbacks.set(slotKey(next), stopFirst(succession, context));
+    if (need === "old-room" && fallbacks.size < fallbacksMax) {
+      if (awaitsPeer && isReady(succession.old)) keepsReadyTask = true;
+      else fallbacks.set(slotKey(next), stopFirst(succession, context));
+    }
     let leftMs = ROOM_CHECK_MS;
     if (need === "user") leftMs = ROOM_GRACE_MS - context.ageMs(next);
     if (need === "address")
@@ -57,7 +64,7 @@ export function planWaitingSuccessors(
     if (leftMs > 0) wakeInMs = Math.min(wakeInMs, leftMs);
     else blocked ??= succession;
   }
-  return { blocked, fallbacks, ...(wakeInMs < Infinity && { wakeInMs }) };
+  return { blocked, fallbacks, keepsReadyTask, ...(wakeInMs < Infinity && { wakeInMs }) };
 }
 
 /** Under a start-first order that a user has chosen, a successor waits for room, as in Docker. */
