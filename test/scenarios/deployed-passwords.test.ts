@@ -148,3 +148,32 @@ test("an operator's rollback is refused at once if a client needs an administrat
   const { text } = await site.project.swarm.api.callAs("operator", plan);
   expect(text).toContain("needs the role admin");
 });
+
+test("the timeout of a deployment begins again when a database has the new password", async () => {
+  await using project = await ReleasedProject.start();
+  const client = (image: string): string => `
+services:
+  web:
+    image: ${image}
+    secrets: [password]
+    healthcheck: { test: [CMD, check], interval: 1s, start_period: 1m }
+secrets:
+  password: { external: true }
+`;
+  await project.swarm.skep("secret create password -", { input: "first" });
+  await project.output("network create --driver overlay back");
+  await project.output(
+    "service create --name db --secret password --network back --primary-cmd check --replicas 2 --update-delay 20s database",
+  );
+  await project.deployed(client("web"));
+
+  // The wait for the database and the warm-up each fit into the timeout, but not both.
+  await project.swarm.skep("secret rotate --detach password -", { input: "second" });
+  const slowClient = client("warms-up-15s");
+  const { status, stderr } = await project.deployWhile(slowClient, "--timeout 35s", async () => {
+    await project.swarm.clock.advance(20_000);
+    expect((await project.service("web")).UpdateStatus?.Message).toContain("waits until db");
+  });
+  expect(status, stderr).toBe(0);
+  expect(await project.image()).toBe("warms-up-15s:latest");
+});
